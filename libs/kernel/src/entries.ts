@@ -82,6 +82,6 @@ export interface HistoryEntry {
 }
 
 export interface HistoryRecord extends Pick<HistoryEntry, 'at' | 'line' | 'stream'> {
-  /** The schedulers that saw the change. Empty for entries of old versions. */
+  /** The schedulers that saw the change. */
   readonly schedulers: readonly string[];
 }

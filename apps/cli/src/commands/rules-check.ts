@@ -48,9 +48,7 @@ export const rulesCheck: Command = {
     const features = args.text('enable-feature').split(',');
     const sources = new Map(files.map((file) => [file, dataSourcesIn(file, fileDeps)]));
     const types = new Map(
-      [...sources.values()].flatMap((list = []) =>
-        list.flatMap(({ type, uids }) => uids.map((uid) => [uid, type] as const)),
-      ),
+      [...sources.values()].flatMap((list = []) => list.map(({ type, uid }) => [uid, type] as const)),
     );
     const results = files.map((file): FileResult => {
       const dataSources = sources.get(file)?.length;
@@ -134,7 +132,7 @@ function writtenGroups({ groups, text }: LoadedFile, deps: FileDeps): readonly L
 function dataSourcesIn(
   { text }: LoadedFile,
   { readDocument }: FileDeps,
-): readonly { readonly type: string; readonly uids: readonly string[] }[] | undefined {
+): readonly { readonly type: string; readonly uid: string }[] | undefined {
   if (typeof text !== 'string' || !text.includes('datasources')) return undefined;
   let root: Field;
   try {
@@ -149,7 +147,7 @@ function dataSourcesIn(
     ?.items()
     ?.map((source) => {
       const [name = '', type = '', uid = ''] = ['name', 'type', 'uid'].map((key) => source.at(key)?.string());
-      return { type, uids: uid === '' ? [derivedUid(name), name] : [uid] };
+      return { type, uid: uid || derivedUid(name) };
     })
     .filter(({ type }) => type !== '');
 }

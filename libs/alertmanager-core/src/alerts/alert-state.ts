@@ -11,13 +11,12 @@ import {
   sharedText,
   type Alert,
   type Instant,
-  type LabelPair,
 } from '@tocsin/model';
 import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 
 interface Stored {
-  readonly labels: StoredLabels;
-  readonly annotations: StoredLabels;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly annotations: Readonly<Record<string, string>>;
   readonly startsAt: Instant;
   readonly endsAt: Instant;
   readonly isTimeout: boolean;
@@ -26,14 +25,11 @@ interface Stored {
   readonly traceparent: string;
   /** Time between the last two times that it was sent, in milliseconds; 0 if it was sent once. */
   readonly resendMs: number;
-  /** The alert had ended when the row was written. Missing in rows of older releases. */
-  readonly isOver?: boolean;
-  /** As in `ReplicatedAlert`. Missing in rows of older releases. */
-  readonly changedAt?: number;
+  /** The alert had ended when the row was written. */
+  readonly isOver: boolean;
+  /** As in `ReplicatedAlert`. */
+  readonly changedAt: number;
 }
-
-/** Older releases wrote a list of pairs. */
-type StoredLabels = Readonly<Record<string, string>> | readonly LabelPair[];
 
 /** Rows are kept this long after the end of the alert, in case its end was not notified before a crash. */
 const KEPT_AFTER_END_MS = 24 * 3_600_000;
@@ -142,10 +138,6 @@ function sharedFieldsOf(alert: Alert): string {
   return lastShared.text;
 }
 
-const labelSetOf = (stored: StoredLabels): LabelSet =>
-  isPairs(stored) ? LabelSet.of(stored) : LabelSet.fromObject(stored);
-const isPairs = (stored: StoredLabels): stored is readonly LabelPair[] => Array.isArray(stored);
-
 /** Alerts that arrived together share their times, and are stored one after the other. They share them again. */
 function sharingInstants(): (instant: Instant) => Instant {
   let last: Instant | undefined;
@@ -183,10 +175,13 @@ export function alertOfRow(row: StateRow): RestoredAlert {
   if (row instanceof AlertRow) return row;
   try {
     const stored = JSON.parse(decodeUtf8(row.bytes)) as Stored;
-    const { resendMs, labels, annotations, changedAt = 0 } = stored;
-    const { isOver = compareInstants(stored.endsAt, stored.updatedAt) <= 0 } = stored;
+    const { resendMs, labels, annotations, isOver, changedAt } = stored;
     return {
-      alert: withSharedFields(labelSetOf(labels).share(), labelSetOf(annotations).compact(), stored),
+      alert: withSharedFields(
+        LabelSet.fromObject(labels).share(),
+        LabelSet.fromObject(annotations).compact(),
+        stored,
+      ),
       resendMs,
       isOver,
       changedAt,

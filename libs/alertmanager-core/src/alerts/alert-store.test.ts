@@ -1,7 +1,6 @@
 import { TestAlertmanager, HOUR, MINUTE, configurationOf } from '@tocsin/alertmanager/testing';
 import { AppError } from '@tocsin/kernel';
 import { LabelSet, addMs, instantOf, type Alert } from '@tocsin/model';
-import { encodeUtf8 } from '@tocsin/wire';
 import { describe, expect, it } from 'vitest';
 import { AlertRow, alertOfRow } from './alert-state.ts';
 import fc from 'fast-check';
@@ -43,22 +42,6 @@ describe('the row of an alert', () => {
         expect(shown(restored.alert)).toEqual(shown(alert));
       }),
     );
-  });
-
-  it('can be read in the format of older releases', () => {
-    const alert = alertOf(LabelSet.fromObject({ b: '1', a: '2' }), LabelSet.fromObject({ s: 't' }));
-    const row = new AlertRow('', alert, 5, false, 0);
-    const old = { ...alert, labels: alert.labels.pairs, annotations: alert.annotations.pairs, resendMs: 5 };
-    const { tenant, key, seconds, nanos, expiresAtMs } = row;
-    const restored = alertOfRow({
-      tenant,
-      key,
-      seconds,
-      nanos,
-      expiresAtMs,
-      bytes: encodeUtf8(JSON.stringify(old)),
-    });
-    expect(shown(restored.alert)).toEqual(shown(alert));
   });
 });
 

@@ -4,8 +4,8 @@
  * An alert in memory is its own episode and survives a restart anyway. So an episode is only written when its alert is
  * deleted or begins again, and a new alert costs nothing.
  *
- * All lines share one topic, and therefore its retention and its size limit. Older releases read every line as an
- * episode. They ignore its fifth element, and skip the other lines because of the -1 in the place of the end.
+ * All lines share one topic, and therefore its retention and its size limit. A search for episodes skips the
+ * other lines because of the -1 in the place of the end.
  *
  * Why: docs/adr/0173-what-the-history-records-for-a-replay.md
  */

@@ -207,7 +207,7 @@ describe('episodes', () => {
 });
 
 describe('the recording for a replay', () => {
-  it('has silences for as long as episodes, in lines that the last release can read', async () => {
+  it('has silences for as long as episodes', async () => {
     const alertmanager = await started();
     const from = alertmanager.time();
     await silence(alertmanager, 'Quiet', HOUR);
@@ -226,14 +226,9 @@ describe('the recording for a replay', () => {
       silences: [{ startsAt: from, matcherSets: [[{ name: 'alertname', type: '=', value: 'Quiet' }]] }],
       warnings: [],
     });
-    const lines = alertmanager.ledger.batches.flatMap((each) => (each.kind === 'episodes' ? each.lines : []));
-    const readBefore = lines.map((line) => JSON.parse(line) as readonly [string, number, number, object]);
-    expect(readBefore.filter(([, , endsAt]) => endsAt >= 0).map(([, , , labels]) => labels)).toEqual([
-      { alertname: 'Down' },
-    ]);
   });
 
-  it('says what is missing: annotations of the last release, and what limits have deleted', async () => {
+  it('says what is missing: annotations, and what else limits have deleted', async () => {
     const alertmanager = await started();
     const at = Date.parse(alertmanager.time());
     const lines = [

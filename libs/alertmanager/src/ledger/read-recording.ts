@@ -201,8 +201,7 @@ export async function readRecording(
     ...new Set(parts.flatMap((part) => part.warnings)),
     period.from < keptFrom &&
       `The history is kept for 30 days, so alerts before ${iso(keptFrom)} are missing.`,
-    bare > 0 &&
-      `${bare} of ${episodes.length} episodes lack their annotations, because an older release has recorded them, or there were too many. Older releases also recorded no acknowledgements and silences.`,
+    bare > 0 && `${bare} of ${episodes.length} episodes lack their annotations, because there were too many.`,
     scope !== undefined &&
       'You may see only some alerts and silences. Others that have inhibited or silenced them, or shared their messages, are missing.',
   ].filter((warning) => warning !== false);

@@ -8,7 +8,7 @@
 import type { WallMs } from '@tocsin/kernel';
 import type { Decision, Fingerprint } from '@tocsin/model';
 
-/** The field names are stored, and other releases read them. */
+/** The field names are stored. */
 export interface StoredDecision {
   readonly at: WallMs;
   readonly replica: string;

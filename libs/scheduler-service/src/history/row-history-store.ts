@@ -38,11 +38,9 @@ export function rowHistoryStore(store: StateStore, entriesMax = 10_000): AppendO
       let left = query.limit;
       for (const row of await held(query.tenant)) {
         if (timeOf(row) < query.from || timeOf(row) > query.to) continue;
-        // Entries of old versions have no scheduler.
-        const { scheduler, ...entry } = JSON.parse(decodeUtf8(row.bytes)) as Partial<HistoryEntry> &
-          Omit<HistoryEntry, 'scheduler'>;
+        const { scheduler, ...entry } = JSON.parse(decodeUtf8(row.bytes)) as HistoryEntry;
         if (!isWantedEntry({ ...entry, tenant: row.tenant }, query)) continue;
-        yield { ...entry, schedulers: scheduler === undefined ? [] : [scheduler] };
+        yield { ...entry, schedulers: [scheduler] };
         if (--left === 0) return;
       }
     },

@@ -1,7 +1,6 @@
 import { AppError } from '@tocsin/kernel';
 import { readYaml } from '@tocsin/runtime';
 import { describe, expect, it } from 'vitest';
-import { grafanaKey } from '../edited-rules/definition.ts';
 import { RuleBook } from '../edited-rules/rule-book.ts';
 import { groupKeyOf, loadRuleSet } from './rule-set.ts';
 import type { ConfigurationFiles, RuleSet, RuleSetDeps } from './rule-set.ts';
@@ -183,10 +182,10 @@ describe('data sources in the format of Grafana', () => {
     loaded?.kind === 'grafana' && [...loaded.sources].map(([uid, { config }]) => `${uid} ${config.name}`);
   const prometheus = { ...source, name: 'Prometheus' };
 
-  it('get the UID that Grafana derives from the name, and are still found by their name', () => {
-    const set = load([prometheus], 'PBFA97CFB590B2093', 'Prometheus');
+  it('get the UID that Grafana derives from the name', () => {
+    const set = load([prometheus], 'PBFA97CFB590B2093');
     expect(set.problems).toEqual([]);
-    expect(namesOf(set)).toEqual(['PBFA97CFB590B2093 Prometheus', 'Prometheus Prometheus']);
+    expect(namesOf(set)).toEqual(['PBFA97CFB590B2093 Prometheus']);
   });
 
   it('leave a derived UID to a data source that has it in the file', () => {
@@ -234,19 +233,6 @@ describe('a rule with an SQL expression', () => {
     expect(uidsOf(set)).toEqual(['spare', 'paused']);
     expect(set.problems).toEqual([
       expect.stringContaining('"sql".data: B: sql expressions are not supported'),
-    ]);
-  });
-
-  it('that an older release has stored is still read, but reported instead of evaluated', () => {
-    const place = { kind: 'grafana', folder: 'F', folderUid: 'F', group: 'g', intervalMs: 60_000 };
-    const text = JSON.stringify({ ...place, position: 0, provenance: 'api', rule: needsSql });
-    const book = new RuleBook();
-    const row = { key: grafanaKey('sql'), text, version: 1, revision: 1, at: 0, by: '', isDeleted: false };
-    book.take([row], 1, new World([]).parts().logger);
-    const set = loadRuleSet(files({}), book, deps);
-    expect([uidsOf(set), set.problems]).toEqual([[], []]);
-    expect(set.warnings).toEqual([
-      expect.stringMatching(/^rule "sql" .* is not evaluated: B: sql expressions/),
     ]);
   });
 });

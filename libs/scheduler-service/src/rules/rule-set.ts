@@ -5,7 +5,7 @@
  * data sources. Each file is loaded independently. If one is invalid, its last valid version stays in use,
  * and changes in the others still apply (docs/adr/0046-a-broken-file-keeps-its-last-good-rules.md).
  */
-import { decodeRuleFile, EXPRESSION_SOURCE, fieldAt, orgIdOf, Pipeline } from '@tocsin/evaluation';
+import { decodeRuleFile, EXPRESSION_SOURCE, fieldAt, orgIdOf } from '@tocsin/evaluation';
 import type { DecodedRuleFile, GrafanaGroup, GrafanaRule, RuleGroup } from '@tocsin/evaluation';
 import { AppError, messageOf, noTracer, type Tracer } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
@@ -260,16 +260,13 @@ function editedGroups(
     const loaded: LoadedGroup = { kind: 'grafana', group, sources: queriedSources(group, sources) };
     const isTaken = taken.has(groupKeyOf(loaded));
     const rules = group.rules.filter((rule) => {
-      const why = isTaken || taken.has(rule.uid) ? IN_A_FILE : unsupportedIn(rule);
+      const isInFile = isTaken || taken.has(rule.uid);
       // As in Grafana, a rule without its data source is evaluated, so that it reports errors.
-      const problem =
-        why === undefined ? missingSourceOf(rule, known, unsupported) : `is not evaluated: ${why}`;
+      const missing = missingSourceOf(rule, known, unsupported);
+      const problem = isInFile ? `is not evaluated: ${IN_A_FILE}` : missing && `fails: ${missing}`;
       if (problem !== undefined)
-        notLoaded.set(
-          grafanaKey(rule.uid),
-          `rule ${JSON.stringify(rule.name)} (uid ${rule.uid}) ${why === undefined ? 'fails: ' : ''}${problem}`,
-        );
-      return why === undefined;
+        notLoaded.set(grafanaKey(rule.uid), `rule ${JSON.stringify(rule.name)} (uid ${rule.uid}) ${problem}`);
+      return !isInFile;
     });
     if (rules.length === 0) return [];
     return [rules.length === group.rules.length ? loaded : { ...loaded, group: { ...group, rules } }];
@@ -293,12 +290,6 @@ function editedGroups(
 }
 
 const IN_A_FILE = 'a file has a rule or group with the same ID';
-
-/** The APIs refuse rules that can only fail, but older releases have stored them. */
-const unsupportedIn = (rule: GrafanaRule): string | undefined =>
-  rule.isPaused || !rule.data.some(({ model }) => model['type'] === 'sql')
-    ? undefined
-    : new Pipeline(rule.data, rule.kind === 'grafana-recording' ? rule.from : rule.condition).unsupported;
 
 /** Describes the first data source that the rule queries in vain. `known` has the data sources by UID. */
 export function missingSourceOf(
@@ -406,9 +397,8 @@ export function queriedSources(
 export function sourcesByUid(sources: ReadonlyMap<string, LoadedSource>): ReadonlyMap<string, LoadedSource> {
   const found = new Map<string, LoadedSource>();
   for (const source of sources.values()) {
-    const { formerUid, uid } = source.config;
-    if (formerUid === undefined) found.set(uid, source);
-    else for (const each of [uid, formerUid]) if (!found.has(each)) found.set(each, source);
+    const { isUidDerived, uid } = source.config;
+    if (isUidDerived === undefined || !found.has(uid)) found.set(uid, source);
   }
   return found;
 }

@@ -89,8 +89,7 @@ export function fromGrafana(
   const version = type === 'influxdb' ? source.text('jsonData.version') : '';
   if (type === undefined || version === 'SQL') {
     const [name, uid] = [source.text('name'), source.text('uid')];
-    for (const each of uid === '' ? [derivedUid(name), name] : [uid])
-      unsupported.set(each, version === 'SQL' ? 'influxdb with SQL' : source.text('type'));
+    unsupported.set(uid || derivedUid(name), version === 'SQL' ? 'influxdb with SQL' : source.text('type'));
     return undefined;
   }
   const own = new Set(Object.values(sourceTypes[type]?.settings ?? {}).map(({ name }) => name));

@@ -26,8 +26,8 @@ export interface DataSourceConfig {
   readonly name: string;
   /** Unique. Grafana rules refer to data sources by UID. */
   readonly uid: string;
-  /** The name, if the UID is derived from it. It was the UID in older releases, so stored rules may use it. */
-  readonly formerUid?: string;
+  /** The file has no UID, so it is the one that Grafana derives from the name. */
+  readonly isUidDerived?: true;
   readonly type: string;
   readonly isDefault: boolean;
   /** 0 for the scheduler's query timeout. */
@@ -52,7 +52,7 @@ export const commonSettings = {
     kind: 'string',
     name: 'uid',
     default: '',
-    doc: "UID that Grafana rules refer to. Default: the name, and in Grafana's files also the UID that Grafana derives from it.",
+    doc: "UID that Grafana rules refer to. Default: the name, or in Grafana's files the UID that Grafana derives from it.",
   },
   type: { kind: 'string', name: 'type', default: '', isRequired: true, doc: 'See below.' },
   isDefault: {
@@ -108,7 +108,8 @@ export function decodeDataSources(root: DocNode, variables: VariableLookup): Dec
     if (config === undefined) continue;
     for (const key of ['name', 'uid'] as const) {
       const isRepeated = (other: DataSourceConfig): boolean =>
-        other[key] === config[key] && (key === 'name' || (other.formerUid ?? config.formerUid) === undefined);
+        other[key] === config[key] &&
+        (key === 'name' || (other.isUidDerived ?? config.isUidDerived) === undefined);
       if (dataSources.some(isRepeated))
         given.fail(`data source ${key} ${JSON.stringify(config[key])} is repeated`);
     }
@@ -137,7 +138,8 @@ function sourceOf(field: Field, variables: VariableLookup, isGrafana: boolean): 
   } catch (cause) {
     field.fail(messageOf(cause));
   }
-  const uids = uid === '' && isGrafana ? { uid: derivedUid(name), formerUid: name } : { uid: uid || name };
+  const uids =
+    uid === '' && isGrafana ? { uid: derivedUid(name), isUidDerived: true as const } : { uid: uid || name };
   return { name, ...uids, type, isDefault, timeoutMs, concurrentMax, samplesMax, own };
 }
 
