@@ -131,8 +131,8 @@ export interface IntegrationConfig {
   readonly sendResolvedWhenSuppressed?: true;
   /** Only set in a cell that stands in: firing alerts are repeated after this time at the latest. */
   readonly standInRepeatMs?: number;
-  /** Set if a tenant has written it through the API. `stored-earlier` is exempt, because it is older than this rule. */
-  readonly restriction?: 'restricted' | 'stored-earlier';
+  /** Set if a tenant has written it through the API. */
+  readonly isRestricted?: true;
   /** All other settings, with global values filled in and secrets readable. */
   readonly settings: JsonValue;
   /** The settings that name files. The receivers service gets the content of these files. */

@@ -46,7 +46,7 @@ export interface ComposedConfiguration {
   readonly problems: readonly string[];
   /** Absent if there are no provisioning files. */
   readonly provisioned?: Provisioned;
-  /** Sets `restriction` in the integrations that a tenant has written. A replay fills in masked secrets with it. */
+  /** Sets `isRestricted` in the integrations that a tenant has written. A replay fills in masked secrets with it. */
   readonly restrict?: (loaded: Configuration) => Configuration;
 }
 

@@ -67,7 +67,7 @@ export class SettingsReader {
     const last = this.#last.get(integration);
     if (last?.contents.every((text, index) => text === contents[index]) === true) return last.settings;
     const settings = {
-      isRestricted: integration.restriction === 'restricted',
+      isRestricted: integration.isRestricted === true,
       ...settingsOf({ type, settings: withFileContents(integration.settings, files, contents) }),
     };
     this.#last.set(integration, { contents, settings });

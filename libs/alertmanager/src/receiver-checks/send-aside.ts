@@ -50,7 +50,7 @@ export async function sendOnDemand(
     timeoutMs: TIMEOUT_MS,
     attempt: 1,
     ...message,
-    isRestricted: integration.restriction === 'restricted',
+    isRestricted: integration.isRestricted === true,
   };
   let settingsJson: string;
   try {

@@ -3,7 +3,6 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { MINUTE, SECOND, TestAlertmanager, type TestAlertmanagerOptions } from '@tocsin/alertmanager/testing';
 import { RuleTable } from '@tocsin/kernel';
 import { readYaml, secretBox } from '@tocsin/runtime';
-import { RoutingBook } from './routing-book.ts';
 
 const box = secretBox('phrase');
 const configOf = (...integrations: readonly string[]): string =>
@@ -172,20 +171,5 @@ describe('what a tenant writes through the API', () => {
       [400, 200],
     );
     expect(alertmanager.only.requests.map(({ request }) => request.isRestricted)).toEqual([true]);
-  });
-
-  it('keeps delivering if it was stored before the upgrade, and is reported until it changes', async () => {
-    const earlier = { config: configOf(hooks(PRIVATE, PUBLIC)), templates: [], withoutProvenance: [] };
-    const changes = [new RoutingBook(box, () => true).changeOf('web', earlier)];
-    await store.write({ tenant: 'routing/', basedOn: 0, at: 0, by: 'ann', changes });
-    const alertmanager = await started();
-    expect(await restrictions(alertmanager, 'web')).toEqual([false, false]);
-
-    const changed = configOf(hooks(`${PUBLIC}, max_alerts: 5`, PRIVATE));
-    expect((await upload(alertmanager, 'web', changed)).status).toBe(201);
-    expect(await restrictions(alertmanager, 'web')).toEqual([true, false]);
-    expect((await upload(alertmanager, 'web', configOf(hooks(`${PRIVATE}, max_alerts: 5`)))).status).toBe(
-      400,
-    );
   });
 });

@@ -6,9 +6,9 @@
  * machine. The receivers service enforces the firewall for each connection. This module decides which integrations
  * are restricted, and refuses those that could never deliver, so that their author learns it now and not at night.
  *
- * Two kinds of integrations are exempt as long as their settings do not change: those of the operator's file, and
- * those that were stored before there were restrictions. Each edit compares the settings and stores the *places* of
- * the exempt ones. A hash of the settings would change with a new default, and a receiver would stop delivering.
+ * The integrations of the operator's file are exempt as long as their settings do not change. Each edit compares the
+ * settings and stores the *places* of the exempt ones. A hash of the settings would change with a new default, and a
+ * receiver would stop delivering.
  *
  * Why: docs/adr/0163-a-tenant-does-not-act-as-the-machine.md
  */
@@ -25,11 +25,8 @@ import { AppError, orAppError, withTimeout } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import { jsonOf, type DocNode } from '@tocsin/settings';
 
-/** The places of the integrations that are not restricted, by the reason for it. */
-export interface Exemptions {
-  readonly file: readonly string[];
-  readonly earlier: readonly string[];
-}
+/** The places of the integrations that are not restricted. */
+export type Exemptions = readonly string[];
 
 export const isRestrictedTenant = (tenant: Tenant, { trustedTenants = [] }: AlertmanagerSettings): boolean =>
   tenant !== '' && !trustedTenants.includes(tenant) && !trustedTenants.includes('*');
@@ -37,16 +34,10 @@ export const isRestrictedTenant = (tenant: Tenant, { trustedTenants = [] }: Aler
 const placeOf = (receiver: string, { place }: IntegrationConfig): string =>
   `receiver ${JSON.stringify(receiver)}: ${place[0]}[${place[1]}]`;
 
-/** A routing without `exemptions` was stored by a release that had no restrictions. */
-export function withRestrictions(
-  configuration: Configuration,
-  exemptions: Exemptions | undefined,
-): Configuration {
-  const [file, earlier] = [new Set(exemptions?.file), exemptions && new Set(exemptions.earlier)];
-  const marked = (place: string, each: IntegrationConfig): IntegrationConfig => {
-    if (file.has(place)) return each;
-    return { ...each, restriction: earlier?.has(place) === false ? 'restricted' : 'stored-earlier' };
-  };
+export function withRestrictions(configuration: Configuration, exemptions: Exemptions = []): Configuration {
+  const exempt = new Set(exemptions);
+  const marked = (place: string, each: IntegrationConfig): IntegrationConfig =>
+    exempt.has(place) ? each : { ...each, isRestricted: true };
   const receivers = configuration.receivers.map((receiver) => ({
     ...receiver,
     integrations: receiver.integrations.map((each) => marked(placeOf(receiver.name, each), each)),
@@ -69,12 +60,9 @@ export async function exemptionsAfter(
   parts: AlertmanagerParts,
 ): Promise<Exemptions> {
   const before = integrationsIn(stored?.document, parts);
-  const keysAt = (places: readonly string[] | undefined): readonly string[] =>
-    before.filter(({ place }) => places?.includes(place) ?? true).map(({ key }) => key);
-  const known = new Set(keysAt(undefined));
-  const earlier = new Set(keysAt(stored?.exemptions?.earlier));
+  const known = new Set(before.map(({ key }) => key));
   const ofFile = new Set([
-    ...keysAt(stored?.exemptions?.file ?? []),
+    ...before.filter(({ place }) => stored?.exemptions?.includes(place)).map(({ key }) => key),
     ...integrationsIn(file, parts).map(({ key }) => key),
   ]);
   const isRestricted = isRestrictedTenant(tenant, parts.settings);
@@ -90,10 +78,7 @@ export async function exemptionsAfter(
       parts,
     );
   }
-  return {
-    file: all.filter(({ key }) => ofFile.has(key)).map(({ place }) => place),
-    earlier: all.filter(({ key }) => earlier.has(key) && !ofFile.has(key)).map(({ place }) => place),
-  };
+  return all.filter(({ key }) => ofFile.has(key)).map(({ place }) => place);
 }
 
 /** Restricts the receivers that a request for a test contains. Rejects like `exemptionsAfter`. */
@@ -102,7 +87,7 @@ export async function restrictedForTest(
   parts: AlertmanagerParts,
 ): Promise<Configuration> {
   await requireRestricted(placed(configuration), parts);
-  return withRestrictions(configuration, { file: [], earlier: [] });
+  return withRestrictions(configuration);
 }
 
 interface Placed {

@@ -26,7 +26,7 @@ export interface Routing {
   readonly templates: readonly TemplateFile[];
   /** Parts that were written with `X-Disable-Provenance`, such as `templates/slack`. Terraform reads this back. */
   readonly withoutProvenance: readonly string[];
-  /** Absent for the default tenant, and if a release without restrictions has stored the routing. */
+  /** Absent for the default tenant. */
   readonly exemptions?: Exemptions | undefined;
 }
 
