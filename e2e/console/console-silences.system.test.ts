@@ -103,20 +103,6 @@ async function editFromOldLink(page: Page, replica: Replica): Promise<void> {
   await expect.poll(find, PATIENT).toMatchObject({ id, comment: 'Disk has arrived', createdBy: 'omar' });
 }
 
-async function silenceWithOnlyApiV2(page: Page, replica: Replica): Promise<void> {
-  await page.route(/tocsin\/silences(?:$|\/)/, (route) => route.fulfill({ status: 404 }));
-  await page.goto(`${replica.url}/?silence=${encodeURIComponent(String.raw`path=~"a\\.b,c"`)}`);
-  await page.waitForSelector('text=It is unknown what this would hide');
-  await page.fill('[name=comment]', 'old');
-  await page.keyboard.press('Enter');
-  await page.hover('.toast');
-  const created = async (): Promise<unknown> =>
-    (await current(replica)).find(({ comment }) => comment === 'old')?.matchers;
-  expect(await created()).toMatchObject([{ value: String.raw`a\.b,c`, isRegex: true }]);
-  await page.click('text=Undo');
-  await expect.poll(created, PATIENT).toBeUndefined();
-}
-
 describe('silences', () => {
   it.skipIf(!has('chromium'))(
     'are created, undone, planned and edited in the console while a replica is dead',
@@ -134,7 +120,6 @@ describe('silences', () => {
       await planAndManage(page, first);
       await editFromOldLink(page, first);
       expect(pageErrors).toEqual([]);
-      await silenceWithOnlyApiV2(page, first);
     },
   );
 

@@ -19,7 +19,7 @@ export interface NflogEntry {
   readonly bytes: Uint8Array;
 }
 
-/** The mark is among the data of the receiver, because Prometheus Alertmanager and older replicas accept any key there. */
+/** The mark is among the data of the receiver, because Prometheus Alertmanager accepts any key there. */
 const UNCONFIRMED_KEY = 'tocsinUnconfirmed';
 /** The key of the times at which the alerts of an entry have ended (ADR 112). */
 export const ENDS_KEY = 'tocsinEnds';

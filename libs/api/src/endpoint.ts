@@ -4,8 +4,8 @@
  * An endpoint that only Tocsin has is declared once, as plain data in `endpoints/`. The server's validation
  * (`input.ts`), the OpenAPI document (`openapi.ts`), the client (`client.ts`) and the types all come from it.
  *
- * Clients check answers, also those of replicas of another release. So a field that is added to an output must be
- * optional, and its fixed words are declared with `word`, which accepts new ones.
+ * Clients check answers, also those of replicas of another release. So they ignore unknown fields, and fixed words
+ * are declared with `word`, which accepts new ones. After 0.1.0, a field that is added to an output must be optional.
  *
  * Why: docs/adr/0134-each-endpoint-is-declared-once.md
  */

@@ -50,7 +50,7 @@ export const alertSelection = {
   receiver_matchers: repeated('One matcher of receiver labels.'),
 };
 
-/** These select alerts by what suppresses them. Replicas of the last release ignore them. */
+/** These select alerts by what suppresses them. */
 export const suppressionSelection = {
   only: v.optional(
     described(

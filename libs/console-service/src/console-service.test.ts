@@ -250,13 +250,11 @@ describe('a write', () => {
 });
 
 describe('the console service', () => {
-  it('redirects old addresses within their cluster, without the help of a backend', async () => {
+  it('redirects the addresses of Grafana within their cluster, without the help of a backend', async () => {
     await front.start(['eu=http://a:1', 'us=http://b:1'], ['us=http://c:1']);
     for (const [old, now] of Object.entries({
-      '/plain/status': '/cluster/configuration',
       '/alerting/silence/new?matcher=a%3Db': '/silences/new?filter=a="b"',
       '/alerting/grafana/x/view': '/?filter=__alert_rule_uid__="x"&suppressed=true',
-      '/clusters/us/plain/alerts?tenant=t': '/clusters/us/?tenant=t',
       '/clusters/us/alerting/grafana/x/view?tenant=t': '/clusters/us/rules/x?tenant=t',
     })) {
       const { headers } = await front.request('GET', old);

@@ -18,15 +18,14 @@ export const isOwnApi = (path: string): boolean =>
 
 /** Returns the JSON Schema of an error, for OpenAPI documents. */
 export function errorSchema(): object {
-  const texts = ['title', 'detail', 'field', 'value', 'expected', 'message'].map(
+  const texts = ['title', 'detail', 'field', 'value', 'expected'].map(
     (name) => [name, { type: 'string' }] as const,
   );
   return {
     type: 'object',
-    description:
-      'Problem details (RFC 9457). `value` is the beginning of the wrong value, as JSON. `message` repeats `detail` for older clients.',
+    description: 'Problem details (RFC 9457). `value` is the beginning of the wrong value, as JSON.',
     properties: { status: { type: 'integer' }, ...Object.fromEntries(texts) },
-    required: ['title', 'status', 'detail', 'message'],
+    required: ['title', 'status', 'detail'],
   };
 }
 
@@ -107,8 +106,7 @@ export function inErrorForm<R extends HttpResponse>(response: R, facts: AppError
     ...response,
     status,
     headers: { ...otherHeaders, 'Content-Type': ERROR_MEDIA_TYPE },
-    // Consoles and command lines of earlier releases only read `message`.
-    body: `${JSON.stringify({ title, status, detail, field, value, expected, message: detail })}\n`,
+    body: `${JSON.stringify({ title, status, detail, field, value, expected })}\n`,
   };
 }
 

@@ -173,7 +173,7 @@ function refuseFiles(settings: SettingMap): void {
   const [named] = filesIn(settings);
   if (named === undefined) return;
   throw AppError.invalid(
-    `${named.path.join('.')}: receivers do not read files named in settings; upgrade the alertmanager, which reads them and sends their content`,
+    `${named.path.join('.')}: receivers do not read files named in settings; expected the content, which the alertmanager sends`,
   );
 }
 

@@ -151,9 +151,7 @@ export class AlertmanagerSender {
     try {
       await this.#link.listRouting?.(this.#deps.settings.tenant);
     } catch (cause) {
-      // An older release does not have this method.
-      const isOld = cause instanceof AppError && cause.code === 'not-found' && !isUnknownTenant(cause);
-      if (!isOld) return { address, error: messageOf(cause) };
+      return { address, error: messageOf(cause) };
     }
     if (this.stuckBy !== undefined) return { address, error: this.stuckBy };
     return this.#hasDelivered || this.#link.listRouting !== undefined

@@ -7,11 +7,9 @@ import type { ConfigurationFiles } from './rules/rule-set.ts';
 const LINES_MAX = 1_000;
 const ERROR_CHARS_MAX = 300;
 
-export type SchedulerStatus = Required<
-  Omit<
-    ShownScheduler,
-    'rules' | 'failingRules' | 'isLimited' | 'databaseTrouble' | 'tenants' | 'omittedTenants'
-  >
+export type SchedulerStatus = Omit<
+  ShownScheduler,
+  'rules' | 'failingRules' | 'isLimited' | 'databaseTrouble' | 'tenants' | 'omittedTenants'
 > & { readonly databaseTrouble: string | undefined };
 
 /** Paths and data sources are left out, because they may differ between machines on purpose. */

@@ -9,7 +9,7 @@ import { withCluster, type TestCluster } from './world/test-cluster.ts';
 const uuid = (index: number): string => `${String(index).repeat(8)}-f13b-4c6e-9a51-0d2f7c3b8e44`;
 const ulid = (index: number, start = 0): string => `01JD${index}${start}ZQ8W5T3N7R9V2X4B6C8E`;
 
-/** A replica without a host name behaves like one of an older release. */
+/** A replica without a host name is shown by its ID. */
 function restart(cluster: TestCluster, index: number, host: string | undefined, start = 0): void {
   cluster.at(index).crash();
   cluster.at(index).setUp = {

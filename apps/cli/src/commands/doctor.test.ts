@@ -137,7 +137,7 @@ it('doctor reports services with another secret', async () => {
   expect(code).toBe(1);
 });
 
-const OLD_REPORT = {
+const BARE_REPORT = {
   position: 0,
   findings: [],
   name: 'a',
@@ -153,13 +153,13 @@ const answering = (answers: Readonly<Record<string, unknown>>): AlertmanagerClie
     return answer === undefined ? Promise.reject(new AppError('not-found', '404')) : Promise.resolve(answer);
   });
 
-it('doctor lists what older releases do not report, and fails for that only with --strict', async () => {
-  const client = answering({ '/api/v2/tocsin/cluster': OLD_REPORT, '/api/v1/alertmanagers': {} });
-  const args = ['doctor', '--url=http://a', '--scheduler.url=http://user:secret@s', '-ojson'];
+it('doctor lists what a replica has not reported, and fails for that only with --strict', async () => {
+  const client = answering({ '/api/v2/tocsin/cluster': BARE_REPORT });
+  const args = ['doctor', '--url=http://a', '--no-schedulers', '-ojson'];
   const { code, printed } = await ran(args, { client });
   expect(JSON.parse(printed[0] ?? '')).toMatchObject({
     verdict: 'incomplete',
-    unchecked: [{ what: 'tenants, receivers and notifications of a' }, { what: 'scheduler http://s' }],
+    unchecked: [{ what: 'tenants, receivers and notifications of a' }],
   });
   expect([code, (await ran([...args, '--strict'], { client })).code]).toEqual([0, 1]);
 });
@@ -172,7 +172,7 @@ it.each([
   'doctor --strict passes without an answer of a scheduler only if there are none: alerts from %j, flags %j',
   async (schedulers, flags, expectedCode, unchecked) => {
     const health = { hasDatabase: false, schedulers, tenants: [], tenantCount: 1 };
-    const client = answering({ '/api/v2/tocsin/cluster': { ...OLD_REPORT, health } });
+    const client = answering({ '/api/v2/tocsin/cluster': { ...BARE_REPORT, health } });
     const { code, printed } = await ran(['doctor', '--strict', '--url=http://a', '-ojson', ...flags], {
       client,
     });
@@ -186,7 +186,9 @@ it.each([
   ['--url', 'alertmanager', { '/api/v2/status': {}, '/api/v2/alerts': {} }],
   ['--scheduler.url', 'scheduler', {}],
 ])('doctor fails if %s leads to another program', async (flag, kind, answers) => {
-  const { code, printed } = await ran(['doctor', `${flag}=http://a`], { client: answering(answers) });
+  const { code, printed } = await ran(['doctor', `${flag}=http://user:secret@a`], {
+    client: answering(answers),
+  });
   expect(printed.join('\n')).toContain(`ERROR api-silent\n  - ${kind} http://a: `);
   expect(code).toBe(1);
 });
@@ -195,8 +197,16 @@ it('doctor reports a rule whose contact point no longer exists', async () => {
   const line = 'rule "Disk": receiver "gone" does not exist';
   const lists = { invalidFiles: [], failingRules: [], alertmanagers: [], unknownRouting: [line] };
   const client = answering({
-    '/api/v2/tocsin/cluster': OLD_REPORT,
-    '/api/v1/tocsin/status': { name: 's', isReady: true, rules: 1, ...lists },
+    '/api/v2/tocsin/cluster': BARE_REPORT,
+    '/api/v1/tocsin/status': {
+      name: 's',
+      isReady: true,
+      isEvaluating: true,
+      rules: 1,
+      rulesHash: '',
+      writableSources: [],
+      ...lists,
+    },
   });
   const args = ['doctor', '--url=http://a', '--scheduler.url=http://s', '--wait=0s'];
   expect((await ran(args, { client })).printed).toEqual(
@@ -205,6 +215,9 @@ it('doctor reports a rule whose contact point no longer exists', async () => {
 });
 
 const SCHEDULER = {
+  isEvaluating: true,
+  unknownRouting: [],
+  writableSources: [],
   isReady: true,
   rules: 1,
   rulesHash: 'cafe',
@@ -271,8 +284,17 @@ it.each([
 ])('doctor says why it has not checked a cell: %s', async (why, flags, ofHealth, ofCell) => {
   const health = { hasDatabase: false, schedulers: [], tenants: [], tenantCount: 1, ...ofHealth };
   const others = [{ name: 'two', tenants: 3, ...ofCell }];
-  const cell = { name: 'one', first: 'one', revision: 1, tenants: 1, others, moves: [], standIns: [] };
-  const client = answering({ '/api/v2/tocsin/cluster': { ...OLD_REPORT, cell, health } });
+  const cell = {
+    name: 'one',
+    first: 'one',
+    revision: 1,
+    tenants: 1,
+    others,
+    moves: [],
+    standIns: [],
+    cutOff: [],
+  };
+  const client = answering({ '/api/v2/tocsin/cluster': { ...BARE_REPORT, cell, health } });
   const { printed } = await ran(['doctor', '--wait=0s', '-ojson', ...flags], { client });
   const { unchecked } = JSON.parse(printed[0] ?? '') as Diagnosis;
   expect(unchecked.find(({ what }) => what.endsWith('cell two'))?.why).toContain(why);

@@ -71,16 +71,8 @@ function rethrow(error: unknown): never {
   throw new AppError(isRefused ? 'permission' : error.code, error.message.replace(/^GET \S+: /, ''));
 }
 
-async function schedulerReport(read: Read): Promise<SchedulerReport> {
-  try {
-    return checkedAnswer(getSchedulerStatus, await read(getSchedulerStatus.path));
-  } catch (error) {
-    if (!isNotFound(error)) throw error;
-  }
-  // This distinguishes an older scheduler from a wrong URL.
-  await read('/api/v1/alertmanagers');
-  throw new AppError('precondition', 'it does not report its status');
-}
+const schedulerReport = async (read: Read): Promise<SchedulerReport> =>
+  checkedAnswer(getSchedulerStatus, await read(getSchedulerStatus.path));
 
 /** Works with any Alertmanager: what only Tocsin reports is replaced by data from the common API. */
 async function alertmanagerReport(read: Read, now: number): Promise<FreshReport> {

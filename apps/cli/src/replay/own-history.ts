@@ -30,8 +30,7 @@ export async function readOwnHistory(
     to: iso(to),
   }).catch((cause: unknown) => {
     if (!(cause instanceof AppError) || cause.code !== 'not-found') throw cause;
-    const remedy =
-      'only this release of Tocsin and later ones have such a history; name another source of alerts';
+    const remedy = 'only Tocsin has such a history; name another source of alerts';
     throw new CommandFailure(`${cause.message}\n${remedy}`, { cause });
   });
   const labelSets = answer.labelSets.map((each) => LabelSet.fromObject(each));

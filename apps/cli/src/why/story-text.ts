@@ -6,8 +6,7 @@ import type { MergedStories, MergedStory } from './merge.ts';
 /** Maximum number of events. The oldest are left out. */
 const STORY_LINES = 60;
 
-/** Older releases say "flush". */
-const isNext = (sentence: string): boolean => /^(?:Next|First) (?:check|flush)/.test(sentence);
+const isNext = (sentence: string): boolean => /^(?:Next|First) check/.test(sentence);
 
 const VERDICT_WORDS: Readonly<Partial<Record<Verdict, string>>> = {
   'not-wanted': 'not sent on purpose',
@@ -85,8 +84,7 @@ function alertLines(
   return [
     `Alert {${text}}`,
     `  ${state === 'unknown' ? 'not known' : state}${since}${end}, fingerprint ${fingerprint}`,
-    // Older servers do not return it.
-    ...(typeof source === 'string' ? [`  comes from ${source}`] : []),
+    ...(source !== null ? [`  comes from ${source}`] : []),
   ];
 }
 

@@ -106,7 +106,7 @@ export function countdownAfterFlush(question: CountdownQuestion, wasOver: boolea
   const firing = (countdown === undefined ? batch.unsuppressed : unansweredOf(question)).filter(isFiring);
   const notifiedAt = firstNotifiedAt(firing, question);
   if (notifiedAt === undefined) return countdown;
-  // An entry is older than its alerts if they ended and fired again, and no replica of this release saw that.
+  // An entry is older than its alerts if they ended and fired again, and no Tocsin replica saw that.
   const firstStart = firing.reduce((first, { alert }) => Math.min(first, knownStartOf(alert)), now);
   const waitingSince = Math.floor(Math.max(notifiedAt, firstStart));
   return { startedAt: countdown?.startedAt ?? waitingSince, waitingSince };

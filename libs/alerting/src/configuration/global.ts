@@ -47,7 +47,7 @@ type Kind = 'text' | 'secret' | 'url' | 'secret-url' | 'bool' | 'host-port' | 't
 interface GlobalSetting {
   readonly kind: Kind;
   readonly preset?: string | boolean;
-  /** Old peers and their tools cannot read this setting, so it is rendered only when it was changed. */
+  /** Old versions of Alertmanager and amtool cannot read this setting, so it is rendered only when it was changed. */
   readonly isNew?: true;
 }
 

@@ -258,7 +258,7 @@ inhibit_rules: [{source_matchers: [a=b], target_matchers: [c=d]}]`;
     expect(sent(settings)).toMatchObject([
       { receiver: 'on-call', groupBy: 'all', muteTimeIntervals: ['nights'] },
     ]);
-    // An older scheduler does not send the settings of a rule from its API. The receiver must still be right.
+    // Grafana does not send the settings of a rule. The receiver must still be right.
     expect(sent({ ...settings, groupBy: [] })).toMatchObject([
       { receiver: 'on-call', muteTimeIntervals: [] },
     ]);

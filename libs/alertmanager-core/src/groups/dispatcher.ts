@@ -231,7 +231,7 @@ export class Dispatcher {
   }
 
   /**
-   * An older scheduler sends alerts without the settings of their rule. When the settings arrive, the alert leaves its
+   * Grafana sends alerts without the settings of their rule. When a scheduler sends them, the alert leaves its
    * group, which would notify during the rule's mute timings. An empty group ends at its next flush. A resolved alert
    * stays, because that group has notified of it.
    */

@@ -6,7 +6,7 @@
  * tell these apart, and the replica may have missed all entries but the last. So each entry also says when its alerts
  * ended, and for how long their senders had made them valid, which shows when a request was sent.
  *
- * The text names each alert, so it stays true if an older release or a Prometheus Alertmanager copies it into a later
+ * The text names each alert, so it stays true if a Prometheus Alertmanager copies it into a later
  * entry. An end that is missing can cause a duplicate, but no loss.
  *
  * Why: docs/adr/0112-late-requests-and-lacking-peers.md

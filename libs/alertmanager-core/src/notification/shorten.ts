@@ -5,8 +5,7 @@
  * have a limited number of steps. So a large notification lists only some of its alerts and counts the others.
  *
  * - The log covers all alerts, so those that are left out now are not notified later. Changes therefore come first.
- * - One alert of each status and urgency is kept. A receiver that does not know the counts, such as an older
- *   release, then still finds the right status, and templates that look for the highest severity find it.
+ * - One alert of each status and urgency is kept. Templates then find the right status and the highest severity.
  * - The first alert is kept, because templates may choose the channel by `index .Alerts 0`.
  * - `max_alerts` works as in Alertmanager: the first alerts are kept, and the message describes only those. But if
  *   none of them fires, firing alerts are preferred.
@@ -70,7 +69,7 @@ export function contentFor(
   const limit = !isData ? MESSAGE_LIMIT : isInProcess ? NO_LIMIT : STREAM_LIMIT;
   const max = Number(max_alerts ?? maxAlerts ?? 0);
   if (!(max > 0 && max < alerts.length)) return shorten(alerts, entry, limit);
-  // Older receivers calculate `truncatedAlerts` from the list, so they get all of it if that is cheap.
+  // A digest joins the alerts of several requests, so `max_alerts` is left to the receivers if that is cheap.
   const all = allWithin(alerts, MESSAGE_LIMIT);
   if (all !== undefined) return { alerts: all };
   const kept = withinMaxAlerts(alerts, max, ({ isResolved }) => !isResolved);

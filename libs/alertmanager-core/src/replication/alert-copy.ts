@@ -12,7 +12,7 @@ import { AlertRow, withSharedFields } from '../alerts/alert-state.ts';
 export interface AlertCopy extends ReplicatedAlert {
   /** Time between the last two times that it was sent; 0 if it was sent once. */
   readonly resendMs: number;
-  /** See `Held.validMs`. Older releases do not send it. */
+  /** See `Held.validMs`. It is only sent for an alert that its sender has ended. */
   readonly validMs?: number;
   /** Only set if the replica has postponed the timeout: for how much longer it expects repeats to be late. */
   readonly lateForMs?: number;

@@ -98,7 +98,7 @@ export class ReplicaNames {
     );
   }
 
-  /** Returns a function that replaces the IDs in a text. Unknown ones stay, such as those of older releases. */
+  /** Returns a function that replaces the IDs in a text. Unknown ones stay. */
   replacer(): (text: string) => string {
     const names = this.byId();
     return (text) => text.replace(REPLICA_ID, (id) => names.get(id) ?? id);

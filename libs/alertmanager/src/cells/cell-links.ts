@@ -41,8 +41,7 @@ export interface CellMessage<T> {
 }
 
 /**
- * Declare each method once, as `{ name: 'load' }`, and give `readCellInput` the schema of its input. Cells may run
- * different releases, so only add optional fields.
+ * Declare each method once, as `{ name: 'load' }`, and give `readCellInput` the schema of its input. Unknown fields are allowed.
  */
 export interface CellMethod<Input, Output> {
   readonly name: string;
@@ -50,8 +49,8 @@ export interface CellMethod<Input, Output> {
   readonly types?: (input: Input) => Output;
 }
 
-/** The answer is the time that the replica uses. Older releases answer null. */
-export const ping: CellMethod<null, WallMs | null> = { name: 'ping' };
+/** The answer is the time that the replica uses. */
+export const ping: CellMethod<null, WallMs> = { name: 'ping' };
 
 type Deps = Seams & Pick<CellParts, 'dial' | 'resolve'>;
 

@@ -113,13 +113,10 @@ function withNames<Report extends ClusterReport>(report: Report, replicaNames: R
 
 /**
  * Removes the lines that name alerts and receivers of others. `tenant` is undefined if the caller is limited
- * by labels. Older releases add their findings to a report, and these contain the same lines.
+ * by labels.
  */
-function limited(
-  report: ClusterReport & { readonly findings?: unknown },
-  tenant: string | undefined,
-): ClusterReport {
-  const { findings: _, cell, health, ...others } = report;
+function limited(report: ClusterReport, tenant: string | undefined): ClusterReport {
+  const { cell, health, ...others } = report;
   const rest = { ...others, ...(cell && { cell: { ...cell, moves: [], standIns: [], cutOff: [] } }) };
   if (health === undefined) return rest;
   const tenants = health.tenants.filter(({ name }) => name === tenant);

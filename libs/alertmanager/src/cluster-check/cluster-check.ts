@@ -389,9 +389,12 @@ export class ClusterCheck {
       const { status, clockOrigin: _, ...measured } = known.get(member.name) ?? {};
       return {
         ...measured,
-        ...(status && { configurationHash: status.configurationHash, alerts: status.alerts }),
-        ...(status &&
-          status.tenantsHash !== '' && { tenantsHash: status.tenantsHash, peersHash: status.peersHash }),
+        ...(status && {
+          configurationHash: status.configurationHash,
+          alerts: status.alerts,
+          tenantsHash: status.tenantsHash,
+          peersHash: status.peersHash,
+        }),
         ...(this.#comparison.differsFrom(member.name) && { hasOtherAlerts: true }),
         ...member,
         isTocsin: member.isTocsin || this.#missingMembers.wasTocsin(member.name),

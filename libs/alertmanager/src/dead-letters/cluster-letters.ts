@@ -50,19 +50,11 @@ async function ownLetters(
 function shortened(letter: Letter, count: number): Letter {
   const { alertsLeftOut, payload } = letter;
   const alerts = payload.alerts.slice(0, count);
-  const removed = payload.alerts.slice(count);
-  const firing = removed.filter(({ endsAt }) => endsAt === undefined).length;
-  // A replica of an older release sends these counts with a replay.
-  const omitted = payload.omitted && {
-    ...payload.omitted,
-    firing: payload.omitted.firing + firing,
-    resolved: payload.omitted.resolved + removed.length - firing,
-  };
   const short = {
     ...letter,
     news: count === 0 ? [] : letter.news,
-    payload: { ...payload, alerts, omitted },
-    alertsLeftOut: alertsLeftOut + removed.length,
+    payload: { ...payload, alerts },
+    alertsLeftOut: alertsLeftOut + payload.alerts.length - alerts.length,
   };
   return alerts.length > 1 && JSON.stringify(short).length > PAGE_CHARS_MAX
     ? shortened(letter, alerts.length >> 1)
@@ -126,11 +118,7 @@ export class ClusterLetters {
       ownLetters(this.#tenant, this.#scope, wanted),
       this.#ofOthers(wanted, ''),
     ]);
-    // Replicas of older releases do not filter by group.
-    const byAttempt = copies
-      .flat()
-      .filter((letter) => isOfGroup(letter, groupKey))
-      .sort((left, right) => left.lastAt - right.lastAt);
+    const byAttempt = copies.flat().sort((left, right) => left.lastAt - right.lastAt);
     return [...new Map(byAttempt.map((letter) => [letter.id, letter])).values()].sort(
       (left, right) => left.since - right.since,
     );

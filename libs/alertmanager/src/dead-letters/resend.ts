@@ -93,8 +93,7 @@ function missedAlerts(
     const alert = alerts.get(fingerprint);
     // An alert that fires, even in a later episode, must never be shown as resolved.
     if (alert !== undefined && !isResolvedAt(alert, now)) return [];
-    // Replicas of older releases pass a letter on without its news.
-    if (news.length > 0 && !news.includes(hash)) return [];
+    if (!news.includes(hash)) return [];
     if (isLater && (isListed(entry.firing, hash) || (sendResolved && isListed(entry.resolved, hash))))
       return [];
     const { seconds, nanos } = shown.endsAt ?? alert?.endsAt ?? instantOf(now);

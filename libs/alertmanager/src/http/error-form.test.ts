@@ -19,7 +19,7 @@ it.each([
   const { body, status } = await alertmanager.request(method, `/api/v2/tocsin/${path}`, sent);
   const detail = `${facts.field}: expected ${facts.expected}, found ${'value' in facts ? facts.value : 'nothing'}`;
   expect(status).toBe(400);
-  expect(body).toEqual({ title: 'Bad Request', status: 400, detail, message: detail, ...facts });
+  expect(body).toEqual({ title: 'Bad Request', status: 400, detail, ...facts });
 });
 
 it('answers unknown paths and methods with problem details', async () => {

@@ -28,20 +28,23 @@ describe('the answer to another replica', () => {
     expect((await methodOf(getNotifications).answer(tenant, [], pages(50)))?.notifications).toHaveLength(50);
   });
 
-  it('is also given to the request of an earlier release, but not for other endpoints', async () => {
+  it('is given only for the endpoints that are methods', async () => {
     const alertmanager = new TestAlertmanager({
       turn: () => new Promise((resolve) => setImmediate(resolve)),
       configuration: configurationOf(),
     });
     await alertmanager.start();
     const answer = (path: string): Promise<string> =>
-      alertmanager.service.peerRequests.answer('', JSON.stringify({ path, query: [['replicas', 'own']] }));
+      alertmanager.service.peerRequests.answer(
+        '',
+        JSON.stringify({ call: path, input: [['replicas', 'own']] }),
+      );
     expect(JSON.parse(await answer('receivers/health'))).toMatchObject({ receivers: [{ state: 'unused' }] });
     await expect(answer('audit')).rejects.toThrow('replicas do not answer "audit"');
   });
 });
 
-it('asks in the form of earlier releases, too, and counts a replica as missing whose answer does not fit', async () => {
+it('counts a replica as missing whose answer does not fit', async () => {
   const answers = {
     newer: { receivers: [], missingReplicas: [], added: 1 },
     empty: null,
@@ -71,5 +74,5 @@ it('asks in the form of earlier releases, too, and counts a replica as missing w
     answers: [answers.newer],
     missing: ['broken'],
   });
-  expect(requests[0]).toMatchObject({ path: 'receivers/health', query: [['replicas', 'own']] });
+  expect(requests[0]).toMatchObject({ call: 'receivers/health', input: [['replicas', 'own']] });
 });

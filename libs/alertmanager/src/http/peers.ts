@@ -30,8 +30,7 @@ export async function callOthers<Input, Answer>(
   { name, output }: PeerMethod<never, Input, Answer>,
   input: Input,
 ): Promise<OtherReplicas<NonNullable<Answer>>> {
-  // Earlier releases read `path` and `query` if the method is an endpoint.
-  const request = JSON.stringify({ call: name, input, path: name, query: input });
+  const request = JSON.stringify({ call: name, input });
   const { answers, missing } = await peers.ask(tenant, request, (answer) => {
     if (answer !== null) checkAnswer(name, output, answer);
   });
@@ -52,12 +51,7 @@ export function peerAnswers(
   methods: readonly BoundMethod[],
 ): PeerRequests['answer'] {
   return async (tenant, request) => {
-    const {
-      path,
-      query,
-      call = path,
-      input = query,
-    } = JSON.parse(request) as Readonly<Record<string, unknown>>;
+    const { call, input } = JSON.parse(request) as Readonly<Record<string, unknown>>;
     const method = methods.find(({ name }) => name === call);
     if (method === undefined) throw AppError.invalid(`replicas do not answer ${JSON.stringify(call)}`);
     return JSON.stringify(await method.answer(tenantOf(tenant), input as never));

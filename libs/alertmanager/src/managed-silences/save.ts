@@ -34,7 +34,7 @@ import {
 } from './fields.ts';
 import { managedSilencesOf } from './managed-silences.ts';
 
-/** Each text of `matchers` becomes a silence of its own, because older members apply only one set of matchers. */
+/** Each text of `matchers` becomes a silence of its own, because Alertmanager before 0.32 applies only one set of matchers. */
 export async function saveSilences(call: SilenceCall, body: PostedSilences): Promise<ChangedSilences> {
   const known = body.id === undefined ? undefined : unended(call, findSilence(call, body.id));
   const startsAt =

@@ -132,7 +132,6 @@ export class Failures {
 
   async #ask(cluster: Cluster): Promise<void> {
     const tenant = this.#tenant;
-    // Replicas of the previous release report only their health, so that answer must not wait for the other.
     await Promise.all([
       receiversHealth(cluster.peerRequests, { input: {}, tenant }).then(({ receivers }) => {
         this.#failing = receivers.filter(({ state }) => state === 'failing' || state === 'paused');

@@ -212,7 +212,7 @@ describe('the notification settings of a rule that is in no file', () => {
     },
   );
 
-  it('apply to an alert that an older scheduler has sent without them', async () => {
+  it('apply to an alert that Grafana has sent without them', async () => {
     const alertmanager = await atNight();
     const alert = alertOf(alertmanager, { mute_time_intervals: ['nights'] });
     const old = { ...alert, annotations: {} };

@@ -185,7 +185,7 @@ const report = v.object({
       /** The tenants of other cells whose alerts it notifies. */
       standIns: texts,
       /** The moving tenants of which it has no current copy from the other cell. */
-      cutOff: v.exactOptional(texts),
+      cutOff: texts,
     }),
   }),
 });

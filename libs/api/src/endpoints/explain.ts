@@ -87,7 +87,7 @@ const alert = v.object({
     'The sender gave no end, so the alert ends when it is no longer sent.',
   ),
   updatedAt: described(timeOrNull, 'When it was last received.'),
-  source: v.exactOptional(described(v.nullable(text), 'Its `generatorURL`.')),
+  source: described(v.nullable(text), 'Its `generatorURL`.'),
   annotations: v.exactOptional(described(labels, 'They are deleted soon after the alert has ended.')),
 });
 export type AlertFacts = TypeOf<typeof alert>;

@@ -150,9 +150,10 @@ export const getProblems = {
       silences: described(count, 'Active silences.'),
       problems: count,
       critical: described(count, 'Critical problems.'),
-      heartbeats: v.exactOptional(described(count, 'Selected alerts that are left out as heartbeats.')),
-      unacknowledgedCritical: v.exactOptional(
-        described(count, 'Critical problems with firing alerts that nobody has acknowledged.'),
+      heartbeats: described(count, 'Selected alerts that are left out as heartbeats.'),
+      unacknowledgedCritical: described(
+        count,
+        'Critical problems with firing alerts that nobody has acknowledged.',
       ),
     }),
     cause: described(

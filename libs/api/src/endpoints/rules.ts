@@ -73,7 +73,7 @@ export type InstanceEvaluation = TypeOf<typeof evaluation>;
 const only = v.optional(described(v.picklist(['failing']), 'Leaves out all other rules, which costs less.'));
 const instance = optionalText('Only instances whose labels contain this text.');
 const problems = described(texts, 'The errors in rule files.');
-/** It covers all rules, also if only some are listed. Older schedulers do not report it. */
+/** It covers all rules, also if only some are listed. */
 const health = {
   active: described(count, 'Rules that are not paused.'),
   overdue: described(count, 'Active rules that were not evaluated in time.'),
@@ -91,9 +91,7 @@ export const getRuleSummaries = {
   output: v.object({
     rules: v.array(summary),
     problems,
-    health: v.exactOptional(
-      v.object({ ...health, isCutOff: described(flag, 'No alertmanager accepts its alerts.') }),
-    ),
+    health: v.object({ ...health, isCutOff: described(flag, 'No alertmanager accepts its alerts.') }),
   }),
 } satisfies Endpoint;
 export type RuleSummaries = TypeOf<typeof getRuleSummaries.output>;
@@ -137,12 +135,10 @@ export const getRules = {
       'The number of all rules, by state.',
     ),
     problems,
-    health: v.exactOptional(
-      v.object({
-        ...health,
-        cutOff: described(texts, 'No alertmanager accepts the alerts of these schedulers.'),
-      }),
-    ),
+    health: v.object({
+      ...health,
+      cutOff: described(texts, 'No alertmanager accepts the alerts of these schedulers.'),
+    }),
   }),
 } satisfies Endpoint;
 export type RuleList = TypeOf<typeof getRules.output>;

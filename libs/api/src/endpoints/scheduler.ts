@@ -21,16 +21,14 @@ const tenantStatus = {
   alertmanagers: v.array(
     v.object({ address: text, ...optionalFields({ error: text, isUntried: v.literal(true) }) }),
   ),
-  ...optionalFields({
-    /** False if evaluation is switched off. */
-    isEvaluating: flag,
-    /** Equal on schedulers with the same rules. */
-    rulesHash: text,
-    /** Rules that name a contact point, policy or time interval that no longer exists, one line each. */
-    unknownRouting: texts,
-    /** Data sources whose user may write, or whose rights could not be checked, one line each. */
-    writableSources: texts,
-  }),
+  /** False if evaluation is switched off. */
+  isEvaluating: flag,
+  /** Equal on schedulers with the same rules. */
+  rulesHash: text,
+  /** Rules that name a contact point, policy or time interval that no longer exists, one line each. */
+  unknownRouting: texts,
+  /** Data sources whose user may write, or whose rights could not be checked, one line each. */
+  writableSources: texts,
 };
 
 export const getSchedulerStatus = {

@@ -9,6 +9,9 @@ it('warns once of a data source that several schedulers may write to', () => {
     rules: 0,
     invalidFiles: [],
     failingRules: [],
+    isEvaluating: true,
+    rulesHash: '',
+    unknownRouting: [],
     alertmanagers: [],
     writableSources: ['data source shop: its user may do more than read (DELETE)'],
   }));
@@ -38,7 +41,17 @@ describe('cells', () => {
       alerts: { count: 1, hash: own },
       isFresh: true,
       examination: { at: 0, address: `${name}:9094`, label: own, isEncrypted: true, lookups: [], probes: [] },
-      cell: { name: own, first: 'a', revision: 7, tenants: 3, others, moves: [], standIns: [], ...more },
+      cell: {
+        name: own,
+        first: 'a',
+        revision: 7,
+        tenants: 3,
+        others,
+        moves: [],
+        standIns: [],
+        cutOff: [],
+        ...more,
+      },
     };
   }
   const cellA = [replica('a1'), replica('a2')];

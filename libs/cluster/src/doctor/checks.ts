@@ -240,14 +240,14 @@ export const checks: Readonly<Record<CheckName, Check>> = {
     fix: "Remove --no-evaluation.execute-alerts. If the scheduler reads Grafana's settings, check execute_alerts and disabled_orgs there. Then restart it.",
     detect: ({ schedulers }) =>
       ofSchedulers(schedulers, ({ isEvaluating, rules }) =>
-        isEvaluating === false && rules > 0 ? ['evaluates none of its rules'] : [],
+        !isEvaluating && rules > 0 ? ['evaluates none of its rules'] : [],
       ),
   },
   'rule-routing': {
     severity: 'warning',
     isTransient: true,
     fix: 'Create it again, or change the notification settings of the rule. Until then, its alerts go to the default contact point.',
-    detect: ({ schedulers }) => ofSchedulers(schedulers, ({ unknownRouting = [] }) => unknownRouting),
+    detect: ({ schedulers }) => ofSchedulers(schedulers, ({ unknownRouting }) => unknownRouting),
   },
   'rules-failing': {
     severity: 'error',
@@ -354,7 +354,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   'data-source-rights': {
     severity: 'warning',
     fix: 'Give the data source a user who may only read. Tocsin refuses the statements that it knows to write, but only the database can stop every editor of rules from changing data.',
-    detect: ({ schedulers }) => ofSchedulers(schedulers, ({ writableSources = [] }) => writableSources),
+    detect: ({ schedulers }) => ofSchedulers(schedulers, ({ writableSources }) => writableSources),
   },
   split: {
     severity: 'error',
@@ -510,9 +510,7 @@ const ofSchedulers = (
   ]);
 
 function differingRules(schedulers: Scene['schedulers']): readonly string[] {
-  const own = schedulers.flatMap(({ name, rulesHash }) =>
-    rulesHash === undefined ? [] : [[name, rulesHash] as const],
-  );
+  const own = schedulers.map(({ name, rulesHash }) => [name, rulesHash] as const);
   const all = schedulers.flatMap(({ name, tenants }) =>
     tenants === undefined
       ? []

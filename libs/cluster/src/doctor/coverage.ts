@@ -121,7 +121,6 @@ type Gap = readonly [what: string, name: string, why: string];
 const UNANSWERED = {
   failed: 'There was no answer.',
   refused: 'The request was refused.',
-  unsupported: 'An older release does not report this. Finish the upgrade.',
 } as const;
 const STARTING = 'It is starting, and evaluates nothing yet.';
 const NO_RIGHTS = 'Your login is limited to some tenants or labels. Use one that may view everything.';
@@ -141,7 +140,7 @@ function replicaGaps({ replicas, unanswered }: Scene): readonly Gap[] {
         ],
       ];
     if (health === undefined)
-      return [['tenants, receivers and notifications of', name, UNANSWERED.unsupported]];
+      return [['tenants, receivers and notifications of', name, 'It has not checked them yet.']];
     const { deadLettersError, omitted } = health;
     return [
       ...gapIf(omitted === 'rights', 'some notifications and tenants of', name, NO_RIGHTS),

@@ -33,7 +33,7 @@ export interface FreshReport extends ClusterReport {
 export interface Server<Report> {
   /** Without user and password. */
   readonly url: string;
-  /** Rejects with AppError: `permission` if the caller is refused, `precondition` if the release is too old. */
+  /** Rejects with AppError: `permission` if the caller is refused. */
   ask(): Promise<Report>;
 }
 
@@ -163,7 +163,6 @@ async function observe(deps: DiagnoseDeps, input: DiagnoseInput): Promise<Observ
 
 const REASONS: Readonly<Partial<Record<AppError['code'], Unanswered['reason']>>> = {
   permission: 'refused',
-  precondition: 'unsupported',
 };
 
 /** Keeps the first report of each replica. Two replicas may have the same name, or no name, by mistake. */

@@ -26,8 +26,8 @@ export interface Unanswered {
   readonly kind: 'alertmanager' | 'scheduler';
   /** Without user and password. */
   readonly url: string;
-  /** `refused`: the caller lacks a login or a right. `unsupported`: the server runs an older release. */
-  readonly reason: 'failed' | 'refused' | 'unsupported';
+  /** `refused`: the caller lacks a login or a right. */
+  readonly reason: 'failed' | 'refused';
   readonly error: string;
 }
 

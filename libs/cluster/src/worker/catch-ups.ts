@@ -28,7 +28,7 @@ const FIRST_PAUSE_MS = 50;
 const MAX_PAUSE_MS = 1000;
 /** After this time without a catch-up, the pauses begin anew. */
 const CALM_MS = 5000;
-/** Foreign peers, older releases and message buses exchange the whole log. */
+/** Foreign peers and message buses exchange the whole log. */
 const BYTES_PER_MS = 250;
 const MAX_PAUSE_FOR_BYTES_MS = 30_000;
 const COMPARE_EVERY_MS = 120_000;

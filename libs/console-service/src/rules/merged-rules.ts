@@ -46,6 +46,7 @@ function rowOf(reports: readonly Report[]): RuleRow {
   };
 }
 
+/** `answers` must not be empty. */
 export function mergedList(
   answers: ReadonlyMap<string, RuleSummaries>,
   { limit, offset, search = '', state }: Input<typeof getRules>,
@@ -75,26 +76,23 @@ export function mergedList(
     total: wanted.length,
     counts,
     problems,
-    ...healthOf(answers),
+    health: healthOf(answers),
   };
 }
 
-function healthOf(answers: ReadonlyMap<string, RuleSummaries>): Pick<RuleList, 'health'> {
-  const all = [...answers].flatMap(([name, { health }]) => (health ? [{ name, ...health }] : []));
-  if (all.length === 0) return {};
+function healthOf(answers: ReadonlyMap<string, RuleSummaries>): RuleList['health'] {
+  const all = [...answers].map(([name, { health }]) => ({ name, ...health }));
   const evaluating = all.filter(({ lastEvaluation }) => lastEvaluation !== null);
   return {
-    health: {
-      active: Math.max(...all.map(({ active }) => active)),
-      overdue: evaluating.length === 0 ? 0 : Math.min(...evaluating.map(({ overdue }) => overdue)),
-      lastEvaluation:
-        evaluating
-          .map(({ lastEvaluation }) => lastEvaluation ?? '')
-          .sort(compareUtf8)
-          .at(-1) ?? null,
-      cutOff: all.flatMap(({ isCutOff, name }) => (isCutOff ? name : [])).sort(compareUtf8),
-      isDatabaseUnreachable: all.some((each) => each.isDatabaseUnreachable),
-    },
+    active: Math.max(...all.map(({ active }) => active)),
+    overdue: evaluating.length === 0 ? 0 : Math.min(...evaluating.map(({ overdue }) => overdue)),
+    lastEvaluation:
+      evaluating
+        .map(({ lastEvaluation }) => lastEvaluation ?? '')
+        .sort(compareUtf8)
+        .at(-1) ?? null,
+    cutOff: all.flatMap(({ isCutOff, name }) => (isCutOff ? name : [])).sort(compareUtf8),
+    isDatabaseUnreachable: all.some((each) => each.isDatabaseUnreachable),
   };
 }
 

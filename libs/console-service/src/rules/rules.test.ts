@@ -4,6 +4,7 @@ import { beforeEach, expect, it } from 'vitest';
 import { json, textOf } from '../answers.ts';
 import { TestConsole } from '../testing/test-console.ts';
 
+const health = { active: 3, overdue: 0, lastEvaluation: null, isDatabaseUnreachable: false, isCutOff: false };
 const rule = (name: string, state: RuleSummary['state'], isEvaluatedHere = true): RuleSummary => ({
   id: name,
   name,
@@ -27,9 +28,13 @@ beforeEach(async () => {
   front = new TestConsole(turn);
   await front.start(['http://am:1'], ['http://s1:1', 'http://s2:1']);
   front.server('s1').answer = () =>
-    json({ rules: [rule('A', 'normal'), rule('B', 'firing'), rule('C', 'normal')], problems: [] });
+    json({ rules: [rule('A', 'normal'), rule('B', 'firing'), rule('C', 'normal')], problems: [], health });
   front.server('s2').answer = () =>
-    json({ rules: [rule('A', 'failing', false), rule('B', 'pending'), rule('C', 'failing')], problems: [] });
+    json({
+      rules: [rule('A', 'failing', false), rule('B', 'pending'), rule('C', 'failing')],
+      problems: [],
+      health,
+    });
 });
 
 it('lists failing rules first, with the worst state among the schedulers that evaluate them', async () => {
@@ -48,7 +53,6 @@ it('lists failing rules first, with the worst state among the schedulers that ev
 });
 
 it('reports the newest evaluation of all schedulers, and names those that cannot deliver', async () => {
-  expect(await read('rules?only=failing')).not.toHaveProperty('health');
   const answer = (lastEvaluation: string, overdue: number, isCutOff: boolean) => () =>
     json({
       rules: [],

@@ -84,6 +84,7 @@ describe('a handover', () => {
       messages: { sent, unknownBefore: null, missingReplicas: ['alertmanager-2'] },
       rules: {
         at: iso(NOW),
+        health: { active: 1, overdue: 0, lastEvaluation: null, cutOff: [], isDatabaseUnreachable: false },
         counts: { failing: 1 },
         problems: [],
         missingReplicas: ['scheduler-1'],

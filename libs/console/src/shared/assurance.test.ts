@@ -45,7 +45,6 @@ describe('a screen on which nothing fires', () => {
   it.each<readonly [string, Signs['rules']]>([
     ['there are no schedulers', 'no schedulers'],
     ['the schedulers have no rules', rules({ active: 0, lastEvaluation: null })],
-    ['the schedulers run an older release', { at, counts: {}, problems: [] }],
   ])('is neither green nor a fault without a heartbeat if %s', (_, given) => {
     expect(assuranceOf({ ...withoutHeartbeat, rules: given })).toMatchObject({
       doubts: [],

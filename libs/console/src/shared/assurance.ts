@@ -88,7 +88,7 @@ const ageMs = (since: string, at: string): number => Date.parse(at) - Date.parse
 
 function evidenceOf({ problems, rules }: Signs): readonly string[] {
   const [page, list] = [known(problems), known<RuleSigns>(rules)];
-  const evaluatedAt = list?.health?.lastEvaluation;
+  const evaluatedAt = list?.health.lastEvaluation;
   return [
     page?.heartbeat &&
       `${page.heartbeat.name || 'A heartbeat'} was received ${formatAge(ageMs(page.heartbeat.receivedAt, page.at))} ago.`,
@@ -114,7 +114,7 @@ export function ruleDoubts(rules: Signs['rules']): readonly Doubt[] {
     return [{ title: NOT_EVALUATED, text, place: 'Cluster' }];
   }
   const { failing = 0 } = rules.counts;
-  const { active = 0, cutOff = [], lastEvaluation, overdue = 0 } = rules.health ?? {};
+  const { active, cutOff, lastEvaluation, overdue } = rules.health;
   const doubt = (place: Doubt['place'], title: string, text: string): Doubt => ({ place, title, text });
   return [
     active > 0 &&
@@ -133,7 +133,7 @@ export function ruleDoubts(rules: Signs['rules']): readonly Doubt[] {
 function databaseDoubts({ replicas, rules }: Signs): readonly Doubt[] {
   const unsaved = [
     ...(known(replicas)?.isDatabaseUnreachable === true ? ['contact points'] : []),
-    ...(known<RuleSigns>(rules)?.health?.isDatabaseUnreachable === true ? ['rules'] : []),
+    ...(known<RuleSigns>(rules)?.health.isDatabaseUnreachable === true ? ['rules'] : []),
   ];
   if (unsaved.length === 0) return [];
   const text = `Notifications are still sent, but history is unavailable, and changes to ${listed(unsaved)} cannot be saved`;

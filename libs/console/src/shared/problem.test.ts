@@ -99,8 +99,8 @@ it('says where a problem is, from the smallest place to the largest', () => {
 
 it('says why a list is empty or incomplete', () => {
   const loaded = problems('a', 'b', 'c');
-  const all = { counts: { problems: 3 }, problems: loaded };
-  const cut = { counts: { problems: 3_000 }, problems: loaded };
+  const all = { counts: { heartbeats: 0, problems: 3 }, problems: loaded };
+  const cut = { counts: { heartbeats: 0, problems: 3_000 }, problems: loaded };
   expect(notesOf(cut, 3)).toEqual(['2,997 more problems not shown. Filter to see more.']);
   expect(notesOf(all, 0)).toEqual(['Nothing that fires matches this filter.']);
   expect(notesOf(all, 1)).toEqual([]);

@@ -28,11 +28,9 @@ interface Lead {
 }
 
 /** Returns the problem to look at first, or undefined if none fires. */
-export function leadOf({ cause, mostUrgent, problems }: ProblemPage): Lead | undefined {
+export function leadOf({ cause, mostUrgent }: ProblemPage): Lead | undefined {
   if (cause !== null) return { kind: 'Likely cause', problem: cause.problem };
-  // An older server only sorts the list.
-  const problem = mostUrgent ?? problems.filter(({ firing }) => firing > 0).map(unfolded)[0];
-  return problem && { kind: 'Most urgent', problem };
+  return mostUrgent && { kind: 'Most urgent', problem: mostUrgent };
 }
 
 const unfolded = ({ folded: _others, ...problem }: ShownProblem): ShownProblem => problem;

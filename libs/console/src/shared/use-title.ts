@@ -26,8 +26,7 @@ export function useTitle(title: string, own?: Counted): void {
     { refetchInterval: EVERY_MS, refetchIntervalInBackground: true, enabled: own === undefined },
   );
   const { data, error } = own ?? all;
-  // An older server counts only the critical problems.
-  const count = error === null ? (data?.counts.unacknowledgedCritical ?? data?.counts.critical ?? 0) : '?';
+  const count = error === null ? (data?.counts.unacknowledgedCritical ?? 0) : '?';
   useEffect(() => {
     document.title = `${count === 0 ? '' : `(${count}) `}${title} · Tocsin`;
     document.querySelector('link[rel=icon]')?.setAttribute('href', iconOf(count));

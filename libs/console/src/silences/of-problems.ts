@@ -3,8 +3,7 @@ import { matcher, matchersOfLabels } from '../shared/view.ts';
 
 /**
  * Returns the matchers that silence these problems: the name and the group labels that they share, and the filters
- * under which people see them. An older server gives no labels for a route without `group_by`, so those of the alerts
- * are used then.
+ * under which people see them.
  */
 export function matchersOfProblems(
   problems: readonly ShownProblem[],
@@ -12,7 +11,7 @@ export function matchersOfProblems(
 ): readonly string[] {
   const [first = [], ...others] = problems.map(({ labels, commonLabels, folded, lacking = [] }) => {
     const own = [
-      ...matchersOfLabels(Object.keys(labels).length > 0 ? labels : commonLabels),
+      ...matchersOfLabels(labels),
       // Otherwise the row without a namespace would silence those of all namespaces.
       ...lacking.map((name) => matcher(name, '')),
     ];

@@ -6,7 +6,7 @@ import { OWN_PACE } from '../rules/parts.tsx';
 import { TextLink } from '../shared/controls.tsx';
 import { Blank, Pending, useParameters } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
-import { call, RequestError } from '../shared/server.ts';
+import { call } from '../shared/server.ts';
 import { Time } from '../shared/time.tsx';
 import { fittingMinutes } from './alert-words.ts';
 import { useEpisodes } from './episodes.tsx';
@@ -21,10 +21,7 @@ const PERIODS = Object.keys(RANGES).map(Number).slice(1);
 async function readChart(given: Arguments<typeof getAlertChart>): Promise<AlertChart> {
   if (pathOf(getAlertChart, given).length > ADDRESS_LENGTH_MAX)
     return { reason: 'The source link and the labels of this alert are too long.' };
-  return call(getAlertChart, given).catch((error: unknown) => {
-    if (!(error instanceof RequestError) || error.status !== 404) throw error;
-    return { reason: 'The scheduler runs an older release, which has no charts of alerts.' };
-  });
+  return call(getAlertChart, given);
 }
 
 export function ChartOfAlert({

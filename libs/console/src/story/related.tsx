@@ -28,8 +28,7 @@ export function Related({
     { inhibitedBy: matchersOfLabels(alert.labels), limit: 1 },
     { enabled: alert.state === 'firing', refetchInterval: 30_000, meta: { isCostly: true } },
   );
-  // A replica of the last release ignores the parameter, and counts all alerts.
-  const inhibits = alert.state === 'firing' && alert.annotations !== undefined ? (data?.total ?? 0) : 0;
+  const inhibits = alert.state === 'firing' ? (data?.total ?? 0) : 0;
   const by = inhibition?.sourceLabels ?? {};
   return (
     <>

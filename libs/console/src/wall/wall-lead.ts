@@ -15,7 +15,7 @@ export function problemLead(page: ProblemPage): WallLead | undefined {
   const lead = leadOf(page);
   if (lead === undefined) return undefined;
   const { kind, problem } = lead;
-  const open = page.counts.unacknowledgedCritical ?? page.counts.critical;
+  const open = page.counts.unacknowledgedCritical;
   const ack = problem.acknowledgement;
   const taken =
     ack?.uncovered === 0

@@ -71,8 +71,8 @@ async function call<T>(
     body: encodeUtf8(JSON.stringify(body)),
     ...more,
   });
-  const json = JSON.parse(answer.body as string) as T & { readonly message?: string };
-  if (answer.status >= 400) throw new Error(`${answer.status} ${json.message}`);
+  const json = JSON.parse(answer.body as string) as T & { readonly detail?: string };
+  if (answer.status >= 400) throw new Error(`${answer.status} ${json.detail}`);
   return json;
 }
 const summaryOf = async (name: string): Promise<RuleSummary | undefined> =>

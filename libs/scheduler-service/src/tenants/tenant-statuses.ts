@@ -40,7 +40,18 @@ async function statusOf(
 ): Promise<TenantStatus> {
   if (scheduler === undefined) {
     const invalidFiles = firstOf(error === undefined ? [] : [error]);
-    return { name, isReady: false, rules: 0, invalidFiles, failingRules: [], alertmanagers: [] };
+    return {
+      name,
+      isReady: false,
+      rules: 0,
+      invalidFiles,
+      failingRules: [],
+      alertmanagers: [],
+      isEvaluating: false,
+      rulesHash: '',
+      unknownRouting: [],
+      writableSources: [],
+    };
   }
   const { databaseTrouble: _, ...status } = await scheduler.status(isProbing);
   return {
