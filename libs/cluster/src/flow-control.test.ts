@@ -1,8 +1,6 @@
 /** What replicas send to each other after pauses and in storms, and what they conclude from unread messages. */
 import type { ByteStream, HostPort, PacketLink, StreamLink } from '@tocsin/kernel';
 import { describe, expect, it } from 'vitest';
-import { encodeEnvelope, OWN_CHANNEL } from './channel/envelope.ts';
-import { encodePart } from './peer/part.ts';
 import type { ChannelEntry } from './port.ts';
 import { startForeignMember } from './testing/foreign-member.ts';
 import { plainEntry } from './testing/plain-channel.ts';
@@ -327,7 +325,7 @@ describe('a replica that is paused again and again', () => {
     expect(await mustCatchUpAfter(1200, 0)).toBe(true);
   });
 
-  it('must catch up after its usual pauses while an older release is a member', async () => {
+  it('must catch up after its usual pauses while a foreign peer is a member', async () => {
     const at = await trio();
     const mustCatchUpAfterPause = async (): Promise<boolean> => {
       await at.world.run(6000);
@@ -337,21 +335,10 @@ describe('a replica that is paused again and again', () => {
     };
     await mustCatchUpAfterPause();
     expect(await mustCatchUpAfterPause()).toBe(false);
-    const older = startForeignMember(at.world, at.network, { name: 'o', address: addressOf('o') });
-    void older.memberlist.join(addressOf('b'));
+    const foreign = startForeignMember(at.world, at.network, { name: 'o', address: addressOf('o') });
+    void foreign.memberlist.join(addressOf('b'));
     await at.world.run(1000);
-    const clocks = { wallMs: at.world.clock.wall(), monoMs: 0 };
-    const body = {
-      type: 'hello',
-      capabilities: [],
-      configurationHash: '',
-      isAnswer: true,
-      ...clocks,
-    } as const;
-    const hello = encodePart({ key: OWN_CHANNEL, data: encodeEnvelope({ from: 'o', seq: 1, body }) });
-    for (const node of older.memberlist.members()) older.memberlist.send(node, hello);
     expect(await mustCatchUpAfterPause()).toBe(true);
-    expect(at.b.cluster.view().members.find(({ name }) => name === 'o')?.isTocsin).toBe(true);
   });
 
   it('sends fewer heartbeats, stays present, and still forwards entries', async () => {

@@ -14,8 +14,8 @@
  *    works asks the other one to use TCP for a while. An entry that two packets did not deliver goes over TCP
  *    in any case.
  *  - Silence is measured by the time in which this thread has read its sockets (`read-progress.ts`).
- *  - Replicas that announce flow control keep lasting connections (`peer-link.ts`) and batch their claims.
- *    Without such a connection, each message is a packet or has a connection of its own.
+ *  - Replicas keep lasting connections (`peer-link.ts`). Without such a connection, each message is a packet or
+ *    has a connection of its own.
  */
 import { AppError, type ByteStream, type Cancel, type MonoMs, type WallMs } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
@@ -40,8 +40,6 @@ const SLOW_HEARTBEAT_MS = 900;
 const OVER_TCP = 'over-tcp';
 /** Capability in a Hello: "I exchange alerts". */
 const ALERTS = 'alerts';
-/** Capability in a Hello: "I understand lasting connections, batches of claims, comparisons of logs and `gapMs`". */
-const FLOW_CONTROL = 'flow-control';
 /** Claims, answers and receipts that follow others within this time wait, and share a message. */
 const URGENT_GAP_MS = 25;
 /** The gap of a replica that is short of CPU. It does not apply to an objection, because silence counts as consent. */
@@ -86,6 +84,7 @@ interface Peer {
   /** The keys of its claims that the main thread has not answered yet, by their IDs. */
   readonly unanswered: Map<number, string>;
   isTocsin: boolean;
+  /** False until it says Hello, and after it has rejected a connection: a foreign peer may have taken its name. */
   hasFlowControl: boolean;
   exchangesAlerts: boolean;
   hellos: number;
@@ -121,8 +120,7 @@ export class OwnChannel {
   #heartbeats = 0;
   #sentHeartbeatAt: MonoMs = -Infinity;
   #ticks = 0;
-  /** Older releases need a list in every heartbeat. */
-  #lastList = { activity: NO_ACTIVITY, at: 0 };
+  #wasIdle = true;
   readonly #gaps = new HeartbeatGaps();
   #areGapsExpected = false;
   /** A foreign peer that was declared dead may only be paused. It still gets gossip, and does not catch up. */
@@ -281,27 +279,23 @@ export class OwnChannel {
     const now = this.#deps.clock.mono();
     this.#gaps.onHeartbeat(now);
     const { expectedMs: gapMs, pausedMs } = this.#gaps;
-    const isNews = activity !== undefined && !(isEmpty(activity) && isEmpty(this.#lastList.activity));
+    const isNews = activity !== undefined && !(isEmpty(activity) && this.#wasIdle);
     if (!isNews && wasSlow && this.#isSendingLess && now - this.#sentHeartbeatAt < SLOW_HEARTBEAT_MS) return;
     this.#sentHeartbeatAt = now;
     const status = this.#heartbeats++ % STATUS_EVERY === 0 ? this.#status : undefined;
     const wallMs = Math.max(0, this.#deps.clock.wall());
-    if (activity !== undefined) this.#lastList = { activity, at: now };
-    const rest = {
+    if (activity !== undefined) this.#wasIdle = isEmpty(activity);
+    const heartbeat: Heartbeat = {
+      type: 'heartbeat',
       wallMs,
+      activity: activity ?? NO_ACTIVITY,
+      ...(activity === undefined && { isSign: true }),
       ...(status && { status }),
       ...(gapMs > 0 && { gapMs }),
       ...(pausedMs !== undefined && { pausedMs }),
     };
-    for (const peer of this.#peers.values()) {
-      if (!peer.isTocsin) continue;
-      const list =
-        activity === undefined && peer.hasFlowControl
-          ? { activity: NO_ACTIVITY, isSign: true as const }
-          : { activity: aged(this.#lastList.activity, now - this.#lastList.at) };
-      peer.sender.send({ type: 'heartbeat', ...list, ...rest });
-    }
-    // Members without flow control ignore `gapMs`, and do not wait longer for this replica.
+    for (const peer of this.#peers.values()) if (peer.isTocsin) peer.sender.send(heartbeat);
+    // Foreign peers do not wait longer for this replica.
     const areExpected = this.isSlow && this.#ring.every((peer) => peer.hasFlowControl);
     if (areExpected !== this.#areGapsExpected) this.#deps.port.post({ type: 'gaps-expected', areExpected });
     this.#areGapsExpected = areExpected;
@@ -459,7 +453,7 @@ export class OwnChannel {
     peer.cancelHello?.();
     // The clock of a replica must be known before alerts are exchanged with it.
     this.#ageOf(peer, hello.wallMs);
-    this.#setFlowControl(peer, hello.capabilities.includes(FLOW_CONTROL));
+    this.#setFlowControl(peer, true);
     if (hello.capabilities.includes(OVER_TCP)) peer.sender.switchToTcp();
     else if (!hello.isAnswer && peer.link.isOpen) {
       // The replica has only now counted this one as a member, and has ignored what came before.
@@ -609,7 +603,7 @@ export class OwnChannel {
     const { clock } = this.#deps;
     return {
       type: 'hello',
-      capabilities: [...capabilities, FLOW_CONTROL, ...(this.#deps.exchangesAlerts ? [ALERTS] : [])],
+      capabilities: [...capabilities, ...(this.#deps.exchangesAlerts ? [ALERTS] : [])],
       configurationHash: this.#status?.configurationHash ?? '',
       wallMs: Math.max(0, clock.wall()),
       monoMs: Math.max(0, clock.mono()),
@@ -635,7 +629,7 @@ export class OwnChannel {
     this.#flush.cancel();
     this.#flush = undefined;
     this.#flushedAt = this.#deps.clock.mono();
-    for (const { sender, hasFlowControl } of this.#ring) sender.flushUrgent(hasFlowControl);
+    for (const { sender } of this.#ring) sender.flushUrgent();
   }
 }
 

@@ -38,7 +38,7 @@ interface PeerLinkDeps {
   /** The dialled connection has opened or closed. What was written to an earlier one may be lost. */
   onChange(): void;
   onCapacity(): void;
-  /** The member does not accept lasting connections, for example after a rollback. */
+  /** The member does not accept lasting connections, for example because Alertmanager has replaced it. */
   onRejected(): void;
 }
 

@@ -96,13 +96,9 @@ export class PeerSender {
     this.#overTcpUntil = now + backOffMs(this.#switchesInARow++, OVER_TCP_MS, OVER_TCP_MAX_MS);
   }
 
-  flushUrgent(hasFlowControl: boolean): void {
+  flushUrgent(): void {
     const { questions, answers, receipts } = this.urgent;
     const size = this.#deps.link.isOpen ? MAX_LIST : PACKET_LIST;
-    if (!hasFlowControl) {
-      for (const { id, key } of questions.splice(0)) this.send({ type: 'claim', id, key });
-      for (const { id, isHeld } of answers.splice(0)) this.send({ type: 'claim-answer', id, isHeld });
-    }
     while (questions.length + answers.length > 0) {
       const some = questions.splice(0, size);
       const body = { questions: some, answers: answers.splice(0, size - some.length) };
