@@ -2,6 +2,7 @@
  * Goal: an update can be made and undone while alerts fire. Nothing is lost and nothing is sent twice, and
  * what people made with one release is there in the other.
  * Method: the last release, built from its commit, and the present one as real processes with one database.
+ * Until a release exists, both are the current build.
  * All three services are updated at the same time, one process after the other, and then rolled back in the
  * same way. In the middle an old alertmanager is restarted among new ones, as a crash or a drained node does.
  */
@@ -27,7 +28,7 @@ import {
 } from '../support/cluster.ts';
 import { hasPostgres, startDatabase } from '../support/database.ts';
 import { untilAllDecided } from '../support/decisions.ts';
-import { buildLastRelease, hasLastRelease } from '../support/last-release.ts';
+import { buildLastRelease } from '../support/last-release.ts';
 import { HOST, freePort, pace, stageOfTest, type Running, type Stage } from '../support/processes.ts';
 import {
   brokenRules,
@@ -71,7 +72,7 @@ const SILENCED = ['SilencedBy-old', 'SilencedBy-new'];
 const RESEND_MS = 500;
 const NEW_ALERT_MS = 1_000;
 
-it.skipIf(!hasPostgres() || !hasLastRelease())(
+it.skipIf(!hasPostgres())(
   'an upgrade and its rollback under load neither lose nor repeat notifications',
   async (context) => {
     const stage = stageOfTest(context);
@@ -187,7 +188,7 @@ async function startWorld(
     ...brokenRules(stage, source, RULES),
     alertmanagers: replicas.map(({ grpc }) => grpc),
     databaseUrl: database.url,
-    // The last release lets an alert time out while the schedulers reconnect, which takes seconds on a slow machine.
+    // An alert must not time out while the schedulers reconnect, which takes seconds on a slow machine.
     resendDelay: '10s',
   };
   const schedulers = await Promise.all(

@@ -179,7 +179,7 @@ async function replaceAuthority(operator: Operator): Promise<void> {
   await operator.untilNotified();
 }
 
-/** The programs are the same in both packages; upgrade.test.ts mixes real releases. */
+/** The programs are the same in both packages; upgrade.system.test.ts mixes releases, once there is one. */
 async function upgradeAndRollBack(stage: Stage, operator: Operator): Promise<void> {
   const newer = join(stage.dir, 'newer', basename(operator.deb));
   const repack = `dpkg-deb -R ${operator.deb} tree; sed -i 's/^Version: .*/&+1/' tree/DEBIAN/control; dpkg-deb -Znone -b tree`;

@@ -1,7 +1,6 @@
 /**
  * Goal: services get the cluster secret one after the other, as docs/operations/upgrade.md says, while they
  * run: at no step is a notification lost or repeated.
- * Method: services without the secret speak as all releases before it did.
  */
 import { expect, it } from 'vitest';
 import { countsOf, firing, postAlerts, sameCounts, untilFiring } from '../support/alerts.ts';

@@ -26,7 +26,7 @@ export const differences: readonly Difference[] = [
     verdict: 'unreached',
   },
   {
-    why: 'Older versions of Alertmanager and Tocsin reach this server, and an upgrade must not end that.',
+    why: 'Older versions of Alertmanager reach this server, and a move to Tocsin must not end that.',
     servers: ['TLS: only RSA key exchange'],
     verdict: 'delivered',
   },
