@@ -273,8 +273,11 @@ function envelopeBody(maker: Maker): EnvelopeBody {
         delivered: maker.times(3, () => wellFormed(maker.text())),
       },
     },
-    { type: 'claim', key: wellFormed(maker.text()), id: maker.random.below(50) },
-    { type: 'claim-answer', id: maker.random.below(50), isHeld: maker.chance(2) },
+    {
+      type: 'claims',
+      questions: [{ key: wellFormed(maker.text()), id: maker.random.below(50) }],
+      answers: [{ id: maker.random.below(50), isHeld: maker.chance(2) }],
+    },
     { type: 'stalled' },
     { type: 'entries', batches: maker.times(3, () => ({ channel: 'nfl', blob: blob(maker, 'nfl') })) },
     { type: 'receipt', seqs: maker.times(5, () => maker.random.below(50)) },

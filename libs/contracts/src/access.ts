@@ -18,7 +18,6 @@ const granted: Readonly<Record<ServiceName, readonly { readonly path: string }[]
   ],
   alertmanager: [
     ReceiversMethods.notifyStream,
-    ReceiversMethods.notifyBatches,
     ReceiversMethods.notify,
     ReceiversMethods.outcome,
     ReceiversMethods.configure,

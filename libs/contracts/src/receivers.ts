@@ -206,16 +206,14 @@ const { method } = ReceiversService;
 const batches = rpcMethodOf<
   Record<string, readonly NotifyRequest[]>,
   Record<string, readonly NotifyOutcome[]>
->(method.notifyBatches);
-const notifyBatches = {
-  path: batches.path,
-  kind: batches.kind,
+>(method.notifyStream);
+const notify = rpcMethodOf<NotifyRequest, NotifyOutcome>(method.notify);
+const batched = {
   request: listCodec(batches.request, 'requests'),
   response: listCodec(batches.response, 'outcomes'),
 };
 
 export const ReceiversMethods: {
-  readonly notifyBatches: RpcMethod<readonly NotifyRequest[], readonly NotifyOutcome[]>;
   readonly notifyStream: RpcMethod<NotifyRequest, NotifyOutcome>;
   readonly notify: RpcMethod<NotifyRequest, NotifyOutcome>;
   readonly outcome: RpcMethod<OutcomeRequest, OutcomeResponse>;
@@ -223,9 +221,8 @@ export const ReceiversMethods: {
   readonly test: RpcMethod<TestRequest, NotifyOutcome>;
   readonly describe: RpcMethod<DescribeRequest, DescribeResponse>;
 } = {
-  notifyBatches,
-  notifyStream: { ...rpcMethodOf<NotifyRequest, NotifyOutcome>(method.notifyStream), batched: notifyBatches },
-  notify: rpcMethodOf(method.notify),
+  notifyStream: { ...notify, path: batches.path, kind: batches.kind, batched },
+  notify,
   outcome: rpcMethodOf(method.outcome),
   configure: rpcMethodOf(method.configure),
   test: rpcMethodOf(method.test),

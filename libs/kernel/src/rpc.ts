@@ -21,11 +21,11 @@ export interface RpcMethod<Req, Res> {
   readonly kind: 'unary' | 'bidi';
   readonly request: MessageCodec<Req>;
   readonly response: MessageCodec<Res>;
-  /**
-   * A variant of this stream that sends lists of messages. Transports use it if sending a single message is
-   * expensive.
-   */
-  readonly batched?: RpcMethod<readonly Req[], readonly Res[]>;
+  /** Set if the messages of this stream travel in lists, because each gRPC message is expensive. */
+  readonly batched?: {
+    readonly request: MessageCodec<readonly Req[]>;
+    readonly response: MessageCodec<readonly Res[]>;
+  };
 }
 
 export interface CallOptions {
@@ -38,8 +38,8 @@ export interface CallOptions {
 /** The sending side of a bidirectional stream. */
 export interface RpcStream<Req> {
   /**
-   * Returns false when the peer reads too slowly. Then wait for `onDrain` before sending more. If the method has a
-   * batched variant, a request that is too large throws AppError `limit`, and the stream stays open.
+   * Returns false when the peer reads too slowly. Then wait for `onDrain` before sending more. If the method is
+   * batched, a request that is too large throws AppError `limit`, and the stream stays open.
    */
   send(message: Req): boolean;
   /** Call this after the last message. */

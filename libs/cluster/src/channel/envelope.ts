@@ -21,8 +21,6 @@ export type EnvelopeBody =
   | Heartbeat
   | Entries
   | Receipt
-  | Claim
-  | ClaimAnswer
   | ClaimBatch
   | { readonly type: 'stalled' }
   /** An encoded `AlertMessage`. The main thread decodes it. */
@@ -75,7 +73,7 @@ export interface ReplicaStatus {
   readonly alerts: number;
   /** Hash of their fingerprints; does not depend on their order. */
   readonly alertsHash: string;
-  /** The minute since 1970 at whose start the alerts were counted. Older releases send 0, and '' for the hashes below. */
+  /** The minute since 1970 at whose start the alerts were counted. */
   readonly alertsMinute: number;
   /** These two have the same meaning as in `ClusterReport`. */
   readonly tenantsHash: string;
@@ -91,14 +89,6 @@ export interface Question {
 export interface Answer {
   readonly id: number;
   readonly isHeld: boolean;
-}
-
-interface Claim extends Question {
-  readonly type: 'claim';
-}
-
-interface ClaimAnswer extends Answer {
-  readonly type: 'claim-answer';
 }
 
 interface ClaimBatch {
@@ -140,8 +130,6 @@ function choiceOf(body: EnvelopeBody): PlainInit<ProtoEnvelope['body']> {
   switch (body.type) {
     case 'heartbeat':
       return { case: 'heartbeat', value: heartbeatOf(body) };
-    case 'claim-answer':
-      return { case: 'claimAnswer', value: body };
     case 'alerts':
       return { case: 'alerts', value: body.message };
     default:
@@ -184,10 +172,6 @@ function bodyOf(choice: Extract<Plain<ProtoEnvelope['body']>, { case: string }>)
       return { type: 'entries', ...choice.value };
     case 'receipt':
       return { type: 'receipt', ...choice.value };
-    case 'claim':
-      return { type: 'claim', ...choice.value };
-    case 'claimAnswer':
-      return { type: 'claim-answer', ...choice.value };
     case 'claims':
       return { type: 'claims', ...choice.value };
     case 'stalled':

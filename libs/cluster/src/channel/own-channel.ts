@@ -416,10 +416,6 @@ export class OwnChannel {
         return this.#onHeartbeat(peer, seq, body);
       case 'stalled':
         return peer.presence.onStalled();
-      case 'claim':
-        return this.#onQuestion(peer, seq, body);
-      case 'claim-answer':
-        return this.#onAnswer(peer, seq, body);
       case 'claims':
         for (const question of body.questions) this.#onQuestion(peer, seq, question);
         for (const answer of body.answers) this.#onAnswer(peer, seq, answer);

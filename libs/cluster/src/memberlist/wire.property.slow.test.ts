@@ -406,8 +406,6 @@ describe('cluster messages', () => {
       },
       { requiredKeys: ['type', 'wallMs', 'activity'] },
     ),
-    fc.record({ type: fc.constant('claim' as const), key: name, id: fc.maxSafeNat() }),
-    fc.record({ type: fc.constant('claim-answer' as const), id: fc.maxSafeNat(), isHeld: fc.boolean() }),
     fc.record({
       type: fc.constant('claims' as const),
       questions: fc.array(fc.record({ key: name, id: fc.maxSafeNat() })),

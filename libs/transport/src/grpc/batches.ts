@@ -2,7 +2,7 @@
  * @module transport/grpc/batches
  *
  * Sends many small messages of a stream as one gRPC message, because each gRPC message costs more CPU than
- * most of its content. Methods that support this have a batched variant (see `RpcMethod` in the kernel).
+ * most of its content. Such methods have the field `batched` (see `RpcMethod` in the kernel).
  * Everything that is sent in one turn of the event loop becomes one batch.
  *
  * Why: docs/adr/0058-notifications-travel-in-batches.md
@@ -86,13 +86,13 @@ export const forEachMessage = <T>(
   },
 });
 
-/** Returns the handler and, if its method has a batched variant, a handler for that. */
-export function withBatches(handler: RpcHandler): readonly RpcHandler[] {
-  if (handler.kind !== 'bidi' || handler.method.batched === undefined) return [handler];
-  const { path, kind, request, response } = handler.method.batched;
-  const batched = bidi({ path, kind, request, response: passThroughCodec }, (reply, context) => {
+/** Returns the handler for the messages as they travel. */
+export function withBatches(handler: RpcHandler): RpcHandler {
+  if (handler.kind !== 'bidi' || handler.method.batched === undefined) return handler;
+  const { path, kind } = handler.method;
+  const { request, response } = handler.method.batched;
+  return bidi({ path, kind, request, response: passThroughCodec }, (reply, context) => {
     const stream = new BatchingStream(reply, response);
     return forEachMessage(handler.handle(stream, context), () => stream.drained());
   });
-  return [handler, batched];
 }

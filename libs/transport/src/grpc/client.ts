@@ -153,8 +153,6 @@ class GrpcLink implements RpcLink {
   readonly #connectMs: number;
   readonly #codecs = new Map<string, MethodCodecs>();
   readonly #streams = new Set<{ abandon(error: AppError): void }>();
-  /** Methods whose batched variant the peer does not support, because it is an older release. */
-  readonly #unbatched = new Set<string>();
   #isClosed = false;
 
   constructor(target: string, client: Client, connectMs: number) {
@@ -193,9 +191,8 @@ class GrpcLink implements RpcLink {
       return { send: () => true, end: () => undefined, cancel: () => undefined };
     }
     const { batched } = method;
-    if (batched !== undefined && !this.#unbatched.has(method.path))
-      return this.#openBatched(method.path, batched, handlers);
-    if (batched !== undefined) return this.#openUnbatched(method, handlers);
+    if (batched !== undefined)
+      return this.#openBatched({ path: method.path, kind: method.kind, ...batched }, handlers);
     const { write, read } = this.#codecsOf(method);
     const call = this.#client.makeBidiStreamRequest(method.path, write, read, new Metadata());
     const stream: ClientStream<Req, Res> = new ClientStream(call, handlers, this.#what(method), () =>
@@ -212,33 +209,13 @@ class GrpcLink implements RpcLink {
   }
 
   #openBatched<Req, Res>(
-    plainPath: string,
     { path, kind, request, response }: RpcMethod<readonly Req[], readonly Res[]>,
     handlers: StreamHandlers<Res>,
   ): RpcStream<Req> {
     const each = forEachMessage(handlers, () => stream.drained());
-    const onEnd = (error?: AppError): void => {
-      // The peer has processed nothing of this stream. When the caller opens it again, the unbatched method
-      // is used.
-      if (error?.code === 'not-found') this.#unbatched.add(plainPath);
-      handlers.onEnd(error);
-    };
-    const plain = this.openStream({ path, kind, request: passThroughCodec, response }, { ...each, onEnd });
+    const plain = this.openStream({ path, kind, request: passThroughCodec, response }, each);
     const stream: BatchingStream<Req> = new BatchingStream(plain, limited(request));
     return stream;
-  }
-
-  #openUnbatched<Req, Res>(
-    { path, kind, request, response }: RpcMethod<Req, Res>,
-    handlers: StreamHandlers<Res>,
-  ): RpcStream<Req> {
-    const plain = this.openStream({ path, kind, request: passThroughCodec, response }, handlers);
-    const codec = limited(request);
-    return {
-      send: (message) => plain.send(codec.encode(message)),
-      end: () => plain.end(),
-      cancel: () => plain.cancel(),
-    };
   }
 
   close(): void {

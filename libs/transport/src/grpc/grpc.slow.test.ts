@@ -264,10 +264,13 @@ describe('a stream', () => {
   it('combines small messages that are sent at the same time into one batch', async () => {
     const batches: number[] = [];
     const { address } = await serve([
-      bidi(ReceiversMethods.notifyBatches, (reply) => ({
-        onMessage: (batch) => void batches.push(batch.length),
-        onEnd: () => reply.end(),
-      })),
+      bidi(
+        { path: ReceiversMethods.notifyStream.path, kind: 'bidi', ...ReceiversMethods.notifyStream.batched! },
+        (reply) => ({
+          onMessage: (batch) => void batches.push(batch.length),
+          onEnd: () => reply.end(),
+        }),
+      ),
     ]);
     const { stream, over } = collect((handlers) =>
       dial(address).openStream(ReceiversMethods.notifyStream, handlers),
@@ -288,29 +291,6 @@ describe('a stream', () => {
     );
     const large = { ...emptyNotifyRequest, groupKey: 'x'.repeat(16 * 1024 * 1024) };
     expect(() => stream.send(large)).toThrow(expect.objectContaining({ code: 'limit' }));
-    stream.send({ ...emptyNotifyRequest, notificationId: 'n-1' });
-    stream.end();
-    expect(await over).toBeUndefined();
-    expect(messages).toMatchObject([{ notificationId: 'n-1' }]);
-  });
-
-  it('falls back to single messages when the server is an older release', async () => {
-    const { batched: _, ...older } = ReceiversMethods.notifyStream;
-    const { address } = await serve([bidi(older, echo.handle as never)]);
-    const link = dial(address);
-    const open = () => collect((handlers) => link.openStream(ReceiversMethods.notifyStream, handlers));
-    expect((await open().over)?.code).toBe('not-found');
-    const { stream, messages, over } = open();
-    stream.send({ ...emptyNotifyRequest, notificationId: 'n-1' });
-    stream.end();
-    expect(await over).toBeUndefined();
-    expect(messages).toMatchObject([{ notificationId: 'n-1' }]);
-  });
-
-  it('accepts single messages from an older release', async () => {
-    const { address } = await serve([echo]);
-    const { batched: _, ...older } = ReceiversMethods.notifyStream;
-    const { stream, messages, over } = collect((handlers) => dial(address).openStream(older, handlers));
     stream.send({ ...emptyNotifyRequest, notificationId: 'n-1' });
     stream.end();
     expect(await over).toBeUndefined();

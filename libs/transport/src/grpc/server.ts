@@ -100,7 +100,7 @@ export async function serveGrpc(options: ServeGrpcOptions): Promise<GrpcServing>
   });
   const untrusted = new Server({ ...common, ...UNTRUSTED_LIMITS });
   const servers = [trusted, untrusted];
-  const handlers = options.handlers.flatMap(withBatches);
+  const handlers = options.handlers.map(withBatches);
   const definitions = definitionsOf(handlers);
   for (const [service, definition] of definitions) {
     const implementation = implementationOf(service, handlers, calls);
