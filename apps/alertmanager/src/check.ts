@@ -89,12 +89,15 @@ export function apiOwnedOf({
 }
 
 function ownerErrors(values: Values): readonly string[] {
-  if (apiOwnedOf(values) === undefined) return [];
+  if (apiOwnedOf(values) === undefined)
+    return values.storageEditsPath === ''
+      ? []
+      : ['--storage.edits-path: needs --config.owner=api or --tenants.api-owned'];
   const flag = values.configOwner === 'api' ? '--config.owner=api' : '--tenants.api-owned';
   const errors: string[] = [];
-  if (values.databaseUrl === '' || values.secretKey === '')
+  if (values.databaseUrl !== '' && values.storageEditsPath === '' && values.secretKey === '')
     errors.push(
-      `${flag}: needs --database.url and --security.secret-key, because the routing is stored encrypted in the database`,
+      `${flag} with --database.url: needs --security.secret-key, because the routing is stored encrypted in the database`,
     );
   if (values.provisioningPath !== '')
     errors.push(`${flag} and --provisioning.path exclude each other, because the routing has only one owner`);

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { splitNflog, splitSilences, type ReplicatedEntry } from '@tocsin/alerting';
-import { startAlertmanager, type CellParts, type CellRows, type FeatureParts } from '@tocsin/alertmanager';
+import { startAlertmanager, type CellParts, type CellRows } from '@tocsin/alertmanager';
 import {
   AlertCollector,
   AlertMemory,
@@ -50,7 +50,6 @@ import {
   readTextFile,
   readYaml,
   runService,
-  secretBox,
   sha256Hex,
   superviseProcess,
   ulidMaker,
@@ -62,7 +61,6 @@ import {
   databaseWithFiles,
   fileAppendOnlyStore,
   fileStateStore,
-  localCopy,
   refuseEarlierFolder,
   type PostgresOptions,
 } from '@tocsin/storage';
@@ -82,15 +80,9 @@ import {
 } from '@tocsin/transport';
 import { busOf, busWarnings } from './bus.ts';
 import { cellOf } from './cell.ts';
-import {
-  apiOwnedOf,
-  checkSettings,
-  featureWarnings,
-  matcherModeOf,
-  metricFeaturesOf,
-  routePrefixOf,
-} from './check.ts';
+import { checkSettings, featureWarnings, matcherModeOf, metricFeaturesOf, routePrefixOf } from './check.ts';
 import { configurationFiles } from './configuration-files.ts';
+import { editStorage } from './edit-storage.ts';
 import { openFront } from './front.ts';
 import { keptId } from './kept-id.ts';
 import type * as grpc from './lazy/grpc.ts';
@@ -192,7 +184,7 @@ async function main(): Promise<void> {
       ledger: database?.past ?? fileAppendOnlyStore(join(values.storagePath, 'ledger')),
       replayThread: replayThread(memory.processBytes),
       isStoreShared: database !== undefined,
-      ...editStorage(values, database?.rules),
+      ...(await editStorage(values, database?.rules, logger)),
       ...(cell && { cell: { ...cell, trail, dial: await cellDialler(security) } }),
       cluster,
       ...links,
@@ -311,13 +303,6 @@ async function openDatabase(options: PostgresOptions): Promise<{
     rules: postgresRuleStoreOn(database, options.random),
     past: postgresAppendOnlyStoreOn(database),
   };
-}
-
-function editStorage(values: Values, store: RuleStore | undefined): Pick<FeatureParts, 'routing'> {
-  const isApiOwned = apiOwnedOf(values);
-  if (store === undefined || isApiOwned === undefined) return {};
-  const box = secretBox(values.secretKey, values.secretKeyPrevious);
-  return { routing: { store, box, copy: localCopy(values.storagePath, 'routing.json'), isApiOwned } };
 }
 
 function openStore(

@@ -15,7 +15,7 @@ const own = {
     values: ['file', 'api'],
     flag: 'config.owner',
     default: 'file',
-    doc: 'Who changes the routing of the default tenant. With `file`, the APIs refuse changes. With `api`, the first start imports --config.file into the database, and from then on Terraform, mimirtool and Grafana change it there. `api` needs --database.url and --security.secret-key.',
+    doc: 'Who changes the routing of the default tenant. With `file`, the APIs refuse changes. With `api`, the first start imports --config.file, and from then on the console, Terraform, mimirtool and Grafana change the routing. A single replica keeps it at --storage.path. A cluster needs --database.url and --security.secret-key.',
   },
   provisioningPath: {
     type: 'path',
@@ -90,6 +90,12 @@ const own = {
     default: 'data/',
     doc: "Base path for data storage. It contains the same snapshot files as Alertmanager's, and tocsin.state with alerts and group timers. With --database.url these files are also kept up to date, so that you can start without the database or go back to Alertmanager.",
   },
+  storageEditsPath: {
+    type: 'path',
+    flag: 'storage.edits-path',
+    default: '',
+    doc: 'Folder for edited routing that all replicas on one machine share, instead of the database. By default, a replica without a database uses the folder edits at --storage.path, and refuses edits if it has peers.',
+  },
   databaseUrl: {
     type: 'url',
     flag: 'database.url',
@@ -103,7 +109,7 @@ const own = {
     flag: 'security.secret-key',
     grafana: 'security.secret_key',
     default: '',
-    doc: 'Passphrase that encrypts the routing that the API owns, with its contact points and templates. It must be the same for all replicas.',
+    doc: 'Passphrase that encrypts the routing that the API owns, with its contact points and templates. It must be the same for all replicas. Without a database, the default is the file secret-key in the folder of the edits, which the first start creates.',
   },
   secretKeyPrevious: {
     type: 'list',

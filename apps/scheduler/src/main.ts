@@ -49,6 +49,7 @@ import {
   postgresRuleStoreOn,
   postgresStateStoreOn,
   sqlReader,
+  warnOfUnusedEdits,
   refuseEarlierFolder,
 } from '@tocsin/storage';
 import {
@@ -113,10 +114,13 @@ async function main(): Promise<void> {
           startWaitMs: DATABASE_WAIT_MS,
           ...seams,
         });
+  const ruleDatabase = values.storageEditsPath === '' ? database : undefined;
+  const editsPath = values.storageEditsPath || join(values.storagePath, 'edits');
+  if (ruleDatabase !== undefined) await warnOfUnusedEdits(editsPath, logger);
   const ruleStore =
-    database === undefined
-      ? fileRuleStore({ path: values.storagePath, logger })
-      : postgresRuleStoreOn(database, random);
+    ruleDatabase === undefined
+      ? fileRuleStore({ path: editsPath, logger })
+      : postgresRuleStoreOn(ruleDatabase, random);
   life.onStop('close the stores', 5_000, async () => {
     await ruleStore.close();
     await store.close();
@@ -201,7 +205,13 @@ async function main(): Promise<void> {
     variables: { env: (name) => process.env[name], file: (path) => readTextFileSync(path) },
     store,
     ruleStore,
-    ruleCopy: database && localCopy(values.storagePath, 'edited-rules.json'),
+    ...(database === undefined &&
+      values.storageEditsPath === '' && {
+        unsharedRules: {
+          hasPeers: () => values.clusterPeer.length > 0 || (others?.sharing.schedulers.links().size ?? 0) > 0,
+        },
+      }),
+    ruleCopy: ruleDatabase && localCopy(values.storagePath, 'edited-rules.json'),
     historyStore: past ?? rowHistoryStore(store),
     alertmanagers,
     configuration: { load: () => files.read('all', () => source.load()) },
@@ -217,7 +227,7 @@ async function main(): Promise<void> {
           return folder.list();
         },
         ruleCopyOf:
-          database && ((tenant) => localCopy(join(values.storagePath, 'edited-rules'), `${tenant}.json`)),
+          ruleDatabase && ((tenant) => localCopy(join(values.storagePath, 'edited-rules'), `${tenant}.json`)),
         disabledOrgs: values.disabledOrgs,
       })
     : undefined;

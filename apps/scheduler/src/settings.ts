@@ -125,6 +125,12 @@ const own = {
     default: 'data-scheduler/',
     doc: 'Folder for the state of alerts. Each replica needs its own. With --database.url it is also kept up to date, so that the scheduler can start without the database.',
   },
+  storageEditsPath: {
+    type: 'path',
+    flag: 'storage.edits-path',
+    default: '',
+    doc: 'Folder for edited rules that all replicas on one machine share, instead of the database. By default, a replica without a database uses the folder edits at --storage.path, and refuses edits if it knows of other schedulers.',
+  },
   historyRetention: {
     type: 'duration-prometheus',
     flag: 'history.retention',

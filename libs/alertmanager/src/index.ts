@@ -34,3 +34,4 @@ export { cellMetrics } from './cells/cell-metrics.ts';
 export { CellRows } from './cells/cell-rows.ts';
 export type { Cells } from './cells/cells.ts';
 export type { CellParts } from './cells/parts.ts';
+export { ROUTING_STORE_TENANT } from './routing/stored-routing.ts';

@@ -9,6 +9,8 @@
  * and to fill a store that is empty. Otherwise the store wins, even if it was restored from an older backup.
  */
 import { AppError, messageOf } from './errors.ts';
+import type { HttpRequest } from './http.ts';
+import { REPLICA_COUNT } from './replica-report.ts';
 import type { RuleChange, RuleStore, StoredRule } from './rule-store.ts';
 import type { Cancel, Clock, Logger, Timers } from './seams.ts';
 import { withTimeout } from './within.ts';
@@ -67,6 +69,18 @@ export function editDeadline(clock: Clock, what: string): () => void {
       `the change has waited ${EDIT_BUDGET_MS / 1000} seconds for other changes of the ${what}, and is not stored; try again`,
     );
   };
+}
+
+/**
+ * Call this before an edit of a replica that keeps its edits in a folder of its own. Throws AppError `conflict` if there
+ * are other replicas, because they would never get the edit. `what` is like `rules`.
+ */
+export function requireOnlyReplica(what: string, hasPeers: boolean, { headers }: HttpRequest): void {
+  if (hasPeers || Number(headers[REPLICA_COUNT]) > 1)
+    throw new AppError(
+      'conflict',
+      `this replica is one of several and has no database, so the others would not get a change of the ${what}; start all of them with the same --database.url, or keep the ${what} in files`,
+    );
 }
 
 /** Returns a function that resolves after a run that began after its call. Runs never overlap, and callers share them. */
@@ -349,7 +363,7 @@ export class EditedTexts<B extends Book> {
   #noteOutage(cause: unknown): void {
     if (!this.#isUnreachable && !this.#isStopped)
       this.#deps.logger.warn(
-        'Cannot read what was edited; keeping the last known version. Check the database',
+        'Cannot read what was edited; keeping the last known version. Check the database or the disk',
         {
           of: this.#deps.what,
           err: messageOf(cause),

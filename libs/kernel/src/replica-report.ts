@@ -12,6 +12,9 @@ import type { HttpHandler, HttpRequest, HttpResponse } from './http.ts';
 /** The request header that asks for a report. Its value is the revision that the replica should have, or 0. */
 export const REPORT_REQUEST = 'tocsin-report';
 
+/** The request header with which the console service says how many replicas could have got a write. */
+export const REPLICA_COUNT = 'tocsin-replica-count';
+
 /** The response headers. Names of replicas are percent-encoded. */
 export const REPORT = {
   replica: 'Tocsin-Replica',

@@ -63,7 +63,10 @@ export interface RuleStore {
   write(write: RuleWrite): Promise<number>;
   /** Returns at most `limit` versions, newest first. Empty for an unknown key. */
   versions(tenant: string, key: string, limit: number): Promise<readonly StoredRule[]>;
-  /** Removes all versions of rules that were deleted before this time, and returns the number of rules. */
+  /**
+   * Removes all versions of rules that were deleted before this time, and returns the number of rules. It may also remove
+   * the oldest versions of a text that has megabytes of them.
+   */
   forget(tenant: string, deletedBefore: WallMs): Promise<number>;
   close(): Promise<void>;
 }

@@ -45,6 +45,7 @@ import { ownershipJson } from './ownership/ownership-json.ts';
 import { Ownership, type Sharing } from './ownership/ownership.ts';
 import { routingErrors } from './rule-api/check-routing.ts';
 import { answerRuleApi, ruleRouteOf } from './rule-api/rule-api.ts';
+import type { RuleApiDeps } from './rule-api/route.ts';
 import { writesNotLoaded } from './rule-api/saved-rules.ts';
 import { GroupRunner, type GroupRunnerDeps, type ShownGroup } from './rules/group-runner.ts';
 import { InstanceStore, SOURCES, type Restored } from './rules/instance-store.ts';
@@ -93,6 +94,8 @@ export interface SchedulerParts extends Seams {
   readonly store: StateStore;
   /** Stores rules that are edited through the APIs. */
   readonly ruleStore: RuleStore;
+  /** Set if other schedulers cannot read `ruleStore`. Edits are then refused if there are any. */
+  readonly unsharedRules?: RuleApiDeps['unsharedRules'];
   /** Has the edited rules at a start while `ruleStore` is unreachable. */
   readonly ruleCopy?: LocalCopy | undefined;
   readonly historyStore: AppendOnlyStore<'rule-history'>;
@@ -333,8 +336,6 @@ class RunningScheduler {
         isDatabaseUnreachable: this.#parts.store.unreachable !== undefined,
       }),
       isEvaluating: (groupKey) => this.#runners.get(groupKey)?.isStarted === true,
-      // Only a store in a database has a local copy.
-      hasDatabase: this.#parts.ruleCopy !== undefined,
       evaluateNow: async (groupKey) => {
         const group = this.#running().find(({ key }) => key === groupKey);
         await group?.evaluateNow();

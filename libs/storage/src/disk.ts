@@ -18,6 +18,7 @@ import {
 import type { FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { AppError, messageOf } from '@tocsin/kernel';
+import { syncFolder } from '@tocsin/runtime';
 
 export interface Disk {
   makeFolder(path: string): Promise<void>;
@@ -179,18 +180,6 @@ async function writeAll(handle: FileHandle, bytes: Uint8Array, position: number)
   }
 }
 
-/** Without this, a new file name may be lost in a power cut. File systems that reject it do not need it. */
-async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, 'r').catch(() => undefined);
-  if (folder === undefined) return;
-  await folder.sync().catch((cause: unknown) => {
-    if (!isUnsupported(cause)) throw cause;
-  });
-  await folder.close();
-}
-
 const codeOf = (cause: unknown): unknown =>
   cause instanceof Error && 'code' in cause ? cause.code : undefined;
-const isAbsent = (cause: unknown): boolean => codeOf(cause) === 'ENOENT';
-const isUnsupported = (cause: unknown): boolean =>
-  ['EINVAL', 'EPERM', 'ENOTSUP', 'EISDIR'].includes(String(codeOf(cause)));
+export const isAbsent = (cause: unknown): boolean => codeOf(cause) === 'ENOENT';

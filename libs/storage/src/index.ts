@@ -13,5 +13,5 @@ export { fileStateStore } from './file-state-store.ts';
 export { refuseEarlierFolder } from './state-folder.ts';
 export { nodeDisk } from './disk.ts';
 export { localCopy } from './local-copy.ts';
-export { fileRuleStore } from './file-rule-store.ts';
+export { fileRuleStore, warnOfUnusedEdits } from './file-rule-store.ts';
 export { postgresRuleStoreOn } from './postgres-rule-store.ts';

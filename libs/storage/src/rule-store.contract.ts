@@ -9,16 +9,10 @@ export const put = (
   ...changes: RuleChange[]
 ): Promise<number> => store.write({ tenant: 't', basedOn, at, by: 'ann', changes });
 export const set = (key: string, text: string): RuleChange => ({ key, text });
-const drop = (key: string): RuleChange => ({ key, text: undefined });
+export const drop = (key: string): RuleChange => ({ key, text: undefined });
 
-/**
- * `create` returns a function that opens the store. If `isDurable`, it can be reopened with the same rules.
- */
-export function ruleStoreContract(
-  name: string,
-  create: () => Promise<() => RuleStore>,
-  isDurable = true,
-): void {
+/** `create` returns a function that opens the store. Each call is like another replica, with the same rules. */
+export function ruleStoreContract(name: string, create: () => Promise<() => RuleStore>): void {
   describe(`${name} keeps the contract of rule stores`, () => {
     const opened: RuleStore[] = [];
     const setUp = async (): Promise<() => RuleStore> => {
@@ -41,10 +35,8 @@ export function ruleStoreContract(
       expect(await put(store, 1, 20, set('b', 'two'))).toBe(2);
       expect(await put(store, 2, 30, drop('b'))).toBe(3);
       expect((await store.revisions?.()) ?? new Map([['t', 3]])).toEqual(new Map([['t', 3]]));
-      if (isDurable) {
-        await store.close();
-        store = open();
-      }
+      await store.close();
+      store = open();
       expect(await put(store, 3, 40, set('b', 'three'))).toBe(4);
       const versions = await store.versions('t', 'b', 10);
       expect(versions.map(({ at, isDeleted, text, version }) => [version, at, isDeleted, text])).toEqual([
@@ -79,6 +71,35 @@ export function ruleStoreContract(
       expect(await store.revision('t')).toBe(2);
     });
 
+    it('loses no write of replicas that write and forget at the same time', async () => {
+      const open = await setUp();
+      const [behind, ...replicas] = [open(), open(), open(), open()];
+      expect(await behind.revision('t')).toBe(0);
+      const increase = async (store: RuleStore, own: string): Promise<void> => {
+        const basedOn = await store.revision('t');
+        const [a, b] = await store.load('t', 0);
+        expect(a?.text).toBe(b?.text);
+        const text = String(Number(a?.text ?? 0) + 1);
+        await put(store, basedOn, 1, set('a', text), set('b', text), drop(own)).catch((error: unknown) => {
+          expect(error).toMatchObject({ code: 'conflict' });
+          return increase(store, own);
+        });
+      };
+      await Promise.all(
+        replicas.map(async (store, index) => {
+          for (let count = 0; count < 5; count++) {
+            await increase(store, `own-${index}-${count}`);
+            if (index === 0) await store.forget('t', 2);
+          }
+        }),
+      );
+      await expect(put(behind, 0, 1, set('a', 'late'))).rejects.toMatchObject({ code: 'conflict' });
+      for (const store of [behind, ...replicas, open()]) {
+        expect([await store.revision('t'), (await store.load('t', 0))[0]?.text]).toEqual([15, '15']);
+        expect(await store.versions('t', 'a', 20)).toHaveLength(15);
+      }
+    });
+
     it('forgets rules that were deleted long ago, and never reuses a revision', async () => {
       const open = await setUp();
       let store = open();
@@ -87,10 +108,8 @@ export function ruleStoreContract(
       await put(store, 2, 30, drop('b'));
       expect(await store.forget('t', 25)).toBe(1);
       expect(await store.forget('t', 25)).toBe(0);
-      if (isDurable) {
-        await store.close();
-        store = open();
-      }
+      await store.close();
+      store = open();
       expect((await store.load('t', 0)).map(({ isDeleted, key }) => [key, isDeleted])).toEqual([
         ['b', true],
         ['c', false],

@@ -29,7 +29,7 @@ import { DemoProcesses } from './processes.ts';
 import { RunningShop, type Silence } from './running-shop.ts';
 import { countsLine, type ScreenState } from './screen.ts';
 import { CHAT, DATABASE, shopRouting, shopSilence } from './shop.ts';
-import { CONFIGURATION_PATH, createSecretKey, storedState } from './stored-routing.ts';
+import { CONFIGURATION_PATH, storedState } from './stored-routing.ts';
 import { Terminal } from './terminal.ts';
 
 const REFRESH_MS = 250;
@@ -60,15 +60,16 @@ export async function runDemo(
   logger: Logger,
 ): Promise<void> {
   const folder = resolve(input.folder);
-  const options = {
+  const plan = demoPlan({
     replicas: whole('replicas', input.replicas, 1, replicasMax),
     portOffset: whole('port-offset', input.portOffset, -2_000, 50_000),
     folder,
     apps,
     prometheusUrl: input.prometheusUrl,
     rules: input.rules === '' ? [] : input.rules.split(','),
-  };
-  let plan = demoPlan({ ...options, isEditable: false });
+    // The file of --config stays the owner, or a stored routing would replace it at the next start.
+    isEditable: input.configFile === '',
+  });
   const routing =
     input.configFile === ''
       ? shopRouting(plan.shopUrl)
@@ -81,19 +82,9 @@ export async function runDemo(
   let demo: Demo | undefined;
   let server: Awaited<ReturnType<typeof serveHttp>> | undefined;
   try {
-    const dataDir = databaseFolder(folder);
-    if (input.mayUsePostgres) database = await startLocalPostgres({ dataDir, logger });
-    // The file of --config stays the owner, or the database would replace it at the next start.
-    const isEditable = database !== undefined && input.configFile === '';
-    if (isEditable) await createSecretKey([folder, dataDir]);
-    plan = demoPlan({ ...options, isEditable });
-    demo = new Demo(
-      { ...input, isEditable },
-      plan,
-      terminal,
-      new OwnFiles(folder, routing, input.checkRouting),
-      http,
-    );
+    if (input.mayUsePostgres)
+      database = await startLocalPostgres({ dataDir: databaseFolder(folder), logger });
+    demo = new Demo(input, plan, terminal, new OwnFiles(folder, routing, input.checkRouting), http);
     server = await serveHttp({
       addresses: [new URL(plan.shopUrl).host],
       handler: demo.shop.handler,
@@ -130,7 +121,7 @@ class Demo implements Controls {
   readonly shop: RunningShop;
   readonly processes: DemoProcesses;
   readonly hasShopRoutes: boolean;
-  readonly #input: DemoInput & { readonly isEditable: boolean };
+  readonly #input: DemoInput;
   readonly #plan: DemoPlan;
   readonly #terminal: Terminal;
   readonly #files: OwnFiles;
@@ -141,13 +132,7 @@ class Demo implements Controls {
   /** Somebody has saved routes or contact points, so the shop no longer knows which messages are due. */
   #isEdited = false;
 
-  constructor(
-    input: DemoInput & { readonly isEditable: boolean },
-    plan: DemoPlan,
-    terminal: Terminal,
-    files: OwnFiles,
-    http: OutboundHttp,
-  ) {
+  constructor(input: DemoInput, plan: DemoPlan, terminal: Terminal, files: OwnFiles, http: OutboundHttp) {
     this.#input = input;
     this.#plan = plan;
     this.#terminal = terminal;
@@ -240,7 +225,7 @@ class Demo implements Controls {
 
   /** Deleting the stored routing makes the alertmanagers import the file again. */
   async #storeRoutes(): Promise<void> {
-    if (!this.#input.isEditable) return;
+    if (!this.hasShopRoutes) return;
     const url = this.#plan.consoleUrl + CONFIGURATION_PATH;
     const state = storedState(await this.#call('GET', url), this.#files.configuration);
     this.#isEdited = state === 'edited';
@@ -298,7 +283,7 @@ class Demo implements Controls {
       errors: this.#errors,
       help: [
         ...keyHelp(shop),
-        ...(this.#input.isEditable ? [`A webhook for your own contact point: ${shopUrl}/hook`] : []),
+        ...(hasShopRoutes ? [`A webhook for your own contact point: ${shopUrl}/hook`] : []),
         `Try: ${ownCommand()} why BackupMissing --url=${consoleUrl}`,
       ],
     };

@@ -18,7 +18,7 @@ export interface DemoOptions {
   /** '' when none. */
   readonly prometheusUrl: string;
   readonly rules: readonly string[];
-  /** The API owns the routing, so that people can edit it in the console. This needs a database. */
+  /** The API owns the routing, so that people can edit it in the console. */
   readonly isEditable: boolean;
 }
 
@@ -52,7 +52,6 @@ export interface DemoPlan {
 
 /** In the folder of the demo; created at the first start. */
 export const SECRET_FILE = 'cluster.secret';
-export const SECRET_KEY_FILE = 'secret-key';
 export const replicasMax = 9;
 const HOST = '127.0.0.1';
 export const DATABASE_URL_FILE = 'database-url';
@@ -94,6 +93,9 @@ export function demoPlan(options: DemoOptions): DemoPlan {
 }
 
 const withSecret = ({ folder }: DemoOptions): string => `--cluster.secret-file=${folder}/${SECRET_FILE}`;
+
+/** All replicas share this folder, with or without a database. */
+const withEdits = ({ folder }: DemoOptions): string => `--storage.edits-path=${folder}/edits`;
 
 const consoleUrlOf = ({ portOffset }: DemoOptions): string => `http://${HOST}:${CONSOLE_PORT + portOffset}`;
 
@@ -158,14 +160,12 @@ function alertmanagerProcess(options: DemoOptions, index: number, port: PortOf):
       `--cluster.peer-name=${name}`,
       ...peers.map((peer) => `--cluster.peer=${HOST}:${peer}`),
       ...Array.from({ length: RECEIVERS }, (_, each) => `--receivers.address=${HOST}:${port(9098, each)}`),
-      ...(options.isEditable ? ['--config.owner=api', '--web.test-given-receivers'] : []),
+      ...(options.isEditable ? ['--config.owner=api', withEdits(options), '--web.test-given-receivers'] : []),
     ],
     env: {
       ...databaseOf(options),
       TOCSIN_SECURITY_SECRET_KEY: undefined,
-      TOCSIN_SECURITY_SECRET_KEY__FILE: options.isEditable
-        ? `${options.folder}/${SECRET_KEY_FILE}`
-        : undefined,
+      TOCSIN_SECURITY_SECRET_KEY__FILE: undefined,
     },
     ports: [
       { port: http, what: `${name} HTTP`, isUdpToo: false },
@@ -190,6 +190,7 @@ function schedulerProcess(options: DemoOptions, index: number, port: PortOf): Pl
       `--web.external-url=${consoleUrlOf(options)}`,
       `--datasource.file=${options.folder}/datasources.yml`,
       `--storage.path=${options.folder}/${name}`,
+      withEdits(options),
       '--rules.alert.resend-delay=15s',
       ...Array.from(
         { length: options.replicas },

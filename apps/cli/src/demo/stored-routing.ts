@@ -1,25 +1,13 @@
 /**
- * With PostgreSQL, the API owns the routing of the demo, so that people can edit it in the console. The demo still
+ * The API owns the routing of the demo, so that people can edit it in the console. The demo still
  * writes alertmanager.yml from the shop's routes and my-routes.yml. It stores that file again after each change, but
  * only until somebody has saved in the console, because their work would be lost.
  */
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { createPrivateFile, readYaml } from '@tocsin/runtime';
+import { readYaml } from '@tocsin/runtime';
 import { jsonOf } from '@tocsin/settings';
-import { newSecret } from '@tocsin/transport';
 import { FILE_NOTE } from './own-files.ts';
-import { SECRET_KEY_FILE } from './plan.ts';
 
 export const CONFIGURATION_PATH = '/mimir/api/v1/alerts';
-
-/** The database may be in another folder. Both have encrypted data, and either may be deleted without the other. */
-export async function createSecretKey(folders: readonly string[]): Promise<void> {
-  const files = folders.map((folder) => join(folder, SECRET_KEY_FILE));
-  const known = files.find((file) => existsSync(file));
-  const key = known === undefined ? newSecret() : readFileSync(known, 'utf8');
-  for (const file of files) await createPrivateFile(file, key);
-}
 
 /** `answer` is that of `CONFIGURATION_PATH`. An edit of routes or contact points removes the comment of the file. */
 export function storedState(answer: string, file: string): 'current' | 'outdated' | 'edited' {

@@ -63,7 +63,10 @@ export function editorRoutes(deps: RoutingDeps): readonly V2Route[] {
     const points = isStored ? contactPointsIn(document) : [];
     return {
       file: isStored ? null : (deps.configurationPath(tenant.tenant) ?? ''),
-      isRunning: !isStored || tenant.configuration.hash === configurationHash(routingText(routing)),
+      isRunning:
+        !isStored ||
+        deps.routing?.has(tenant.tenant) !== true ||
+        tenant.configuration.hash === configurationHash(routingText(routing)),
       refusal: refusal instanceof AppError ? refusal.message : null,
       parts: partsIn(document, routing.templates),
       contactPoints: points.map((point) => ({

@@ -49,7 +49,10 @@ export function routing(parts: AlertmanagerParts & RoutingParts, life: Alertmana
         runningTenants: () => [...tenants.all()].map((each) => each.tenant),
         checkLimits: (name, text) => tenants.checkLimits(name, text),
       }),
-    on: { reloaded: ({ isFull }) => isFull && inBackground(parts.timers, () => stored?.importFiles()) },
+    on: {
+      'view-changed': (view) => stored?.onView(view),
+      reloaded: ({ isFull }) => isFull && inBackground(parts.timers, () => stored?.importFiles()),
+    },
     routes: (given) => editorRoutes(depsOf(given)),
     otherRoutes(given) {
       const deps = depsOf(given);

@@ -51,9 +51,10 @@ export const apiOwned = (
   request: HttpRequest,
 ): StoredRouting | undefined => (routing?.isApiOwned(tenantNameOf(request)) === true ? routing : undefined);
 
-/** Throws AppError `conflict`, which names the file, or `not-found` for an unknown tenant. */
+/** Throws AppError `conflict`, which says why the routing cannot be changed, or `not-found` for an unknown tenant. */
 export function requireApiOwned(deps: RoutingDeps, request: HttpRequest): StoredRouting {
   const routing = apiOwned(deps, request);
+  routing?.requireShared(request);
   if (routing !== undefined) return routing;
   const tenant = deps.tenantNameOf(request);
   const path = deps.configurationPath(tenant);

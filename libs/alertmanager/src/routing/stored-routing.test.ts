@@ -138,6 +138,26 @@ describe('routing that a file owns', () => {
   });
 });
 
+describe('a store that other replicas cannot read', () => {
+  it('imports nothing if the replica has peers, so that a reload still loads the file', async () => {
+    const alertmanager = await started({
+      routing: { store, box, isApiOwned: () => true, unshared: { hasPeers: true } },
+    });
+    for (const answer of [
+      await upload(alertmanager, configOf('new')),
+      await alertmanager.request('DELETE', MIMIR),
+    ])
+      expect([answer.status, JSON.stringify(answer.body)]).toEqual([
+        409,
+        expect.stringContaining('has no database'),
+      ]);
+    alertmanager.configuration = configOf('changed');
+    await alertmanager.request('POST', '/-/reload');
+    await alertmanager.run(SECOND);
+    expect([receiversOf(alertmanager), await store.revision('routing/')]).toEqual([['changed'], 0]);
+  });
+});
+
 describe('the import', () => {
   it('stores the file encrypted at the first start, and ignores the file from then on', async () => {
     const before = await started(FILE_OWNED);

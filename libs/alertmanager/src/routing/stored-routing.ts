@@ -2,7 +2,7 @@
  * @module alertmanager/routing/stored-routing
  *
  * The routing of tenants that the API owns. It is one Alertmanager configuration with its templates, encrypted in
- * the store that all replicas share. Terraform, mimirtool and Grafana all edit this one text.
+ * the database, or in a folder if there is none. The console, Terraform, mimirtool and Grafana all edit this one text.
  *
  * This class stands between the files and the code that loads configurations. For a tenant with a stored routing it
  * returns that, and otherwise the file. So the file is in effect until it has been imported, and on a new replica
@@ -10,6 +10,7 @@
  *
  * Invariants
  *  - A routing is stored only if it can be loaded, and only if it is based on the newest one.
+ *  - A change is refused if another replica would not get it.
  *  - A change affects no other tenant, and makes no replica read the files of another tenant.
  *
  * Why: docs/adr/0093-routing-has-one-owner.md
@@ -29,12 +30,15 @@ import {
   type TenantFile,
   type WrittenConfiguration,
 } from '@tocsin/alertmanager-core';
+import type { ClusterView } from '@tocsin/cluster';
 import {
   editDeadline,
   EditedTexts,
   IMPORTED_BY,
   inBackground,
   messageOf,
+  requireOnlyReplica,
+  type HttpRequest,
   type LocalCopy,
   type RuleStore,
   type SecretBox,
@@ -52,6 +56,8 @@ export interface RoutingStorage {
   readonly store: RuleStore;
   readonly box: SecretBox;
   readonly copy?: LocalCopy;
+  /** Set if other replicas cannot read `store`. `hasPeers` says whether the settings name any. */
+  readonly unshared?: { readonly hasPeers: boolean };
   readonly isApiOwned: (tenant: Tenant) => boolean;
 }
 
@@ -65,7 +71,9 @@ interface Follower {
 }
 
 /** Routings share the tables of edited rules. No tenant can have this name, because it contains a slash. */
-const STORE_TENANT = 'routing/';
+export const ROUTING_STORE_TENANT = 'routing/';
+const CANNOT_SHARE =
+  'The routing cannot be edited, because this replica has peers and no database. Start all replicas with --database.url, or let files own the routing';
 /** A tenant without a file starts like a new organisation of Grafana. */
 const NEW_ROUTING: Routing = {
   config: 'route:\n  receiver: empty\n  group_by: [grafana_folder, alertname]\nreceivers:\n- name: empty\n',
@@ -79,6 +87,9 @@ export class StoredRouting {
   readonly #edited: EditedTexts<RoutingBook>;
   readonly #store: RuleStore;
   readonly #box: SecretBox;
+  readonly #isShared: boolean;
+  /** It stays true when the peers are gone, because they may only be restarting. */
+  #hasPeers: boolean;
   #follower: Follower | undefined;
   /** The files of tenants, as of the last reload. */
   #files: ReadonlyMap<Tenant, TenantFile> = new Map();
@@ -87,13 +98,21 @@ export class StoredRouting {
   /** The last edit. Edits run one after the other, so that they do not overtake each other. */
   #lastEdit: Promise<unknown> = Promise.resolve();
 
-  constructor(parts: AlertmanagerParts, { box, isApiOwned, ...storage }: RoutingStorage) {
+  constructor(parts: AlertmanagerParts, { box, isApiOwned, unshared, ...storage }: RoutingStorage) {
     this.isApiOwned = isApiOwned;
     this.#parts = parts;
     this.#store = storage.store;
     this.#box = box;
+    this.#isShared = unshared === undefined;
+    this.#hasPeers = unshared?.hasPeers === true;
     const book = new RoutingBook(box, isApiOwned);
-    this.#edited = new EditedTexts({ ...parts, ...storage, what: 'routing', book, tenant: STORE_TENANT });
+    this.#edited = new EditedTexts({
+      ...parts,
+      ...storage,
+      what: 'routing',
+      book,
+      tenant: ROUTING_STORE_TENANT,
+    });
   }
 
   get edits(): SharedEdits & { readLatest(): Promise<void> } {
@@ -103,6 +122,27 @@ export class StoredRouting {
   /** Why the newest version could not be decrypted, by tenant. */
   get unreadable(): ReadonlyMap<Tenant, string> {
     return this.#edited.book.unreadable;
+  }
+
+  /** Whether other replicas exist that would not get an edit. */
+  get #isCutOff(): boolean {
+    return !this.#isShared && this.#hasPeers;
+  }
+
+  onView({ members }: ClusterView): void {
+    if (members.length < 2 || this.#hasPeers) return;
+    this.#hasPeers = true;
+    if (this.#isCutOff) this.#parts.logger.warn(CANNOT_SHARE);
+  }
+
+  /** Throws AppError `conflict` if other replicas would not get an edit. */
+  requireShared(request: HttpRequest): void {
+    if (!this.#isShared) requireOnlyReplica('routing', this.#hasPeers, request);
+  }
+
+  /** Whether the routing of the tenant has been imported or written. Until then, its file is in effect. */
+  has(tenant: Tenant): boolean {
+    return this.#edited.book.of(tenant) !== undefined;
   }
 
   /** It also changes with a secret. Viewers see it, so a plain hash would let them guess short passwords. */
@@ -115,9 +155,10 @@ export class StoredRouting {
     await this.#edited.start();
     this.#edited.book.checkReadable();
     this.takeChanged();
+    if (this.#isCutOff) this.#parts.logger.warn(CANNOT_SHARE);
     if (!this.#edited.hasTexts)
       this.#parts.logger.warn(
-        'Cannot read the routing from the database, and there is no local copy; using the files until the database is reachable',
+        'Cannot read the stored routing, and there is no local copy; using the files until it can be read',
       );
   }
 
@@ -175,7 +216,7 @@ export class StoredRouting {
         );
       this.#defaultFile = { text, document: routingDocument({ config: text }, readDocument) };
     } catch (error) {
-      logger.warn('Cannot read the configuration file; the routing in the database is not affected', {
+      logger.warn('Cannot read the configuration file; the stored routing is not affected', {
         err: messageOf(error),
       });
     }
@@ -193,7 +234,7 @@ export class StoredRouting {
           restrict: (loaded) => withRestrictions(loaded, routing.exemptions),
         }),
       }));
-    return { tenant, path: 'the database', read };
+    return { tenant, path: 'the stored routing', read };
   }
 
   /** The stored routing, or else what would be imported. */
@@ -215,9 +256,9 @@ export class StoredRouting {
 
   /** Stores the files of running tenants that the API owns and that have no routing yet. Never rejects. */
   async importFiles(): Promise<void> {
-    const { book, hasTexts } = this.#edited;
-    const isMissing = (tenant: Tenant): boolean => this.isApiOwned(tenant) && book.of(tenant) === undefined;
-    if (!hasTexts || !this.#follower?.runningTenants().some(isMissing)) return;
+    const { hasTexts } = this.#edited;
+    const isMissing = (tenant: Tenant): boolean => this.isApiOwned(tenant) && !this.has(tenant);
+    if (!hasTexts || this.#isCutOff || !this.#follower?.runningTenants().some(isMissing)) return;
     await this.#inTurn(async () => {
       for (const tenant of this.#follower?.runningTenants() ?? []) {
         if (!isMissing(tenant) || (tenant !== '' && !this.#files.has(tenant))) continue;

@@ -108,10 +108,14 @@ export const getNewRuleFacts = {
   path: '/api/v1/tocsin/new-rule',
   right: 'edit',
   isAdminApi: true,
-  summary: 'The data source that a new rule would query, its metrics, and whether there is a database',
+  summary:
+    'The data source that a new rule would query, its metrics, and whether schedulers share edited rules',
   output: v.object({
     source: v.object({ name: text, type: text }),
-    hasDatabase: described(flag, 'Without a database, only the scheduler that gets a rule has it.'),
+    isShared: described(
+      flag,
+      'Other schedulers can read edited rules. If not, only a single one accepts edits.',
+    ),
     metrics: v.array(text),
     metricsError: described(text, 'Says why `metrics` is incomplete, or is empty.'),
   }),

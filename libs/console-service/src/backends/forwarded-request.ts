@@ -7,7 +7,7 @@ import { encodedPath, type HttpRequest } from '@tocsin/kernel';
  * it needs the one that the browser sent.
  */
 const FORWARDED =
-  /^(?:accept|access-control-request-.*|content-(?:type|encoding)|host|if-.*|last-event-id|origin|sec-fetch-.*|trace(?:parent|state)|user-agent|x-disable-provenance|x-forwarded-(?:host|proto)|x-grafana-(?:alerting-.*|org-id)|x-scope-orgid)$/;
+  /^(?:accept|access-control-request-.*|content-(?:type|encoding)|host|if-.*|last-event-id|origin|sec-fetch-.*|tocsin-replica-count|trace(?:parent|state)|user-agent|x-disable-provenance|x-forwarded-(?:host|proto)|x-grafana-(?:alerting-.*|org-id)|x-scope-orgid)$/;
 
 export function forwardedHeaders({ headers, identity }: HttpRequest): Record<string, string> {
   // The signed identity replaces these credentials. Unlike them, it is of no use for another request.

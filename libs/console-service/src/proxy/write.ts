@@ -8,7 +8,7 @@
  * ends. To make that case rare, the replica must answer a health check right before.
  *
  * Silences and acknowledgements travel through the cluster, and the alertmanager reports which peers have merged
- * them. Rules and contact points travel through the database, and each replica is asked to read it at once. A
+ * them. Rules and routing travel through the store of edits, and each replica is asked to read it at once. A
  * replica that is only late catches up by itself. One that cannot load the change does not, so the write then fails.
  *
  * Why: docs/adr/0084-writes-through-the-console-service.md
@@ -17,6 +17,7 @@ import {
   messageOf,
   NOT_LOADED_STATUS,
   NotSentError,
+  REPLICA_COUNT,
   REPORT,
   type HttpRequest,
   type HttpResponse,
@@ -88,7 +89,10 @@ async function writeTo(
 ): Promise<HttpResponse> {
   const deadline = clock.mono() + CONFIRM_MS;
   const revisionBefore = backend.revision;
-  const response = await backend.send(request, 'write', WRITE_TIMEOUT_MS).response;
+  // A replica may have several addresses.
+  const count = new Set(replicas.map(({ name }) => name)).size;
+  const counted = { ...request, headers: { ...request.headers, [REPLICA_COUNT]: String(count) } };
+  const response = await backend.send(counted, 'write', WRITE_TIMEOUT_MS).response;
   if (response.status >= 400) return response;
   if (REPORT.version in response.headers) backend.readReport(response);
   const { revision } = backend;

@@ -65,7 +65,7 @@ export function NewRule(): ReactElement {
       navigate(`/rules/${saved.id}`, { replace: true });
     },
   });
-  const isShared = facts.data?.hasDatabase === true || schedulers === 1;
+  const isShared = facts.data?.isShared === true || schedulers === 1;
   const isKnown = facts.data !== undefined && (isShared || schedulers !== undefined);
   const isComplete = rule.alert !== '' && rule.expr !== '';
   const field = (name: keyof typeof place, label: string, placeholder?: string): ReactElement => (

@@ -44,8 +44,8 @@ export interface RuleApiDeps extends SourceDeps {
   readonly editedBytesMax?: number;
   /** Tells which alerts the caller may see. `edited` and `groups` are limited to the caller's scope already. */
   readonly isVisible?: LabelTest | undefined;
-  /** Whether edited rules are in a database that all schedulers share. */
-  readonly hasDatabase: boolean;
+  /** Set if other schedulers cannot read the edited rules. */
+  readonly unsharedRules?: { readonly hasPeers: () => boolean } | undefined;
   readonly history: History;
   /** The rules that are currently evaluated. */
   readonly ruleSet: () => RuleSet;

@@ -68,7 +68,6 @@ class Replica {
       groups: [],
       outages: () => ({ isCutOff: false, isDatabaseUnreachable: false }),
       isEvaluating: () => false,
-      hasDatabase: false,
       evaluateNow: () => Promise.resolve(false),
     };
   }

@@ -12,6 +12,7 @@ import {
   NOT_LOADED_STATUS,
   REPORT,
   REPORT_REQUEST,
+  requireOnlyReplica,
   Router,
 } from '@tocsin/kernel';
 import type { HttpRequest, HttpResponse, RouteFinder } from '@tocsin/kernel';
@@ -92,6 +93,8 @@ export async function answerRuleApi(
     const refusal = isOpen ? undefined : adminApiRefusal(request, ruleApiPolicy(deps.settings));
     if (refusal !== undefined) throw new AppError('permission', refusal);
     await checkTenant(request.headers['x-scope-orgid']?.trim() ?? '', deps);
+    if (route.isAuditedFirst === true && deps.unsharedRules !== undefined)
+      requireOnlyReplica('rules', deps.unsharedRules.hasPeers(), request);
     const warnings = new DocumentErrors();
     const call = new ApiCall(allowed, parameters, deps.readDocument);
     const saved = new Set<string>();

@@ -18,7 +18,7 @@ const OPTIONS = { timeoutMs: 5_000, traceparent: '' };
 export async function newRuleFacts(call: ApiCall, deps: RuleApiDeps): Promise<NewRuleFacts> {
   const source = defaultSource(deps);
   const { name, type } = source.config;
-  const facts = { source: { name, type }, hasDatabase: deps.hasDatabase };
+  const facts = { source: { name, type }, isShared: deps.unsharedRules === undefined };
   try {
     requireOwnSources([source], call.request, deps.settings.tenant);
     const names = [...((await trialSourceOf(source, deps).query.metricNames?.(OPTIONS)) ?? [])];

@@ -153,7 +153,7 @@ describe('a new rule on a metrics page', () => {
 
   it('gets the names of the metrics, and a chart of their current values', async () => {
     expect(await call('GET', '/api/v1/tocsin/new-rule')).toMatchObject({
-      hasDatabase: false,
+      isShared: true,
       metrics: ['cpu', 'memory'],
     });
     const drawn = await call<RuleChart>('POST', '/api/v1/tocsin/new-rule/chart', {
