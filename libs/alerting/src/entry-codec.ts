@@ -30,7 +30,7 @@ export function splitEntries(what: string, blob: Uint8Array): Uint8Array[] {
 }
 
 /** google.protobuf.Timestamp */
-export interface ProtoTime {
+interface ProtoTime {
   readonly seconds: bigint;
   readonly nanos: number;
 }
