@@ -337,7 +337,7 @@ describe('the hand-written decoder of alert batches', () => {
 });
 
 describe('batches', () => {
-  const { request, response } = ReceiversMethods.notifyStream.batched!;
+  const { request, response } = ReceiversMethods.notifyStream.batched;
 
   it('can be concatenated', () => {
     fc.assert(

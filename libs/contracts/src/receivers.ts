@@ -214,7 +214,7 @@ const batched = {
 };
 
 export const ReceiversMethods: {
-  readonly notifyStream: RpcMethod<NotifyRequest, NotifyOutcome>;
+  readonly notifyStream: Required<RpcMethod<NotifyRequest, NotifyOutcome>>;
   readonly notify: RpcMethod<NotifyRequest, NotifyOutcome>;
   readonly outcome: RpcMethod<OutcomeRequest, OutcomeResponse>;
   readonly configure: RpcMethod<ConfigureRequest, ConfigureResponse>;

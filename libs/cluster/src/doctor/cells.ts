@@ -11,7 +11,7 @@ import { unique } from './scene.ts';
 
 type Replicas = readonly ObservedReplica[];
 
-/** A replica that has no cell yet belongs to that of its peers, as during the upgrade that introduces cells. */
+/** A replica that has no cell yet belongs to that of its peers, as while cells are being turned on. */
 export function replicasByCell(replicas: Replicas): ReadonlyMap<string, Replicas> {
   const cellOf = ({ cell, name }: ObservedReplica): string =>
     (cell ?? replicas.find((each) => each.cell && each.members.some((member) => member.name === name))?.cell)

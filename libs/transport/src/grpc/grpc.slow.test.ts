@@ -265,7 +265,7 @@ describe('a stream', () => {
     const batches: number[] = [];
     const { address } = await serve([
       bidi(
-        { path: ReceiversMethods.notifyStream.path, kind: 'bidi', ...ReceiversMethods.notifyStream.batched! },
+        { path: ReceiversMethods.notifyStream.path, kind: 'bidi', ...ReceiversMethods.notifyStream.batched },
         (reply) => ({
           onMessage: (batch) => void batches.push(batch.length),
           onEnd: () => reply.end(),
