@@ -13,7 +13,7 @@ import { iso, isoOrNull, msOf, type Alert, type ReceiverRef } from '@tocsin/mode
 import { answerNow } from './answer-now.ts';
 import type { ExplainContext } from './context.ts';
 import { ofIntegration } from './history.ts';
-import { nextBatch, nextOf } from './next.ts';
+import { nextFlush, nextOf } from './next.ts';
 import { suppressionAt } from './suppression.ts';
 
 /** The current groups of an alert, with what each integration has done and will do. */
@@ -57,7 +57,7 @@ function integrationsNow(context: ExplainContext, group: Group, alert: Alert): r
   const { tenant, parts, at, history } = context;
   const { position } = parts.cluster.view();
   const suppression = suppressionAt(tenant, group.route, alert.labels, at);
-  const batch = nextBatch(context, group, alert);
+  const batch = nextFlush(context, group, alert);
   const configured = tenant.configuration.receivers.find(({ name }) => name === group.route.receiver);
   return (configured?.integrations ?? []).map((integration): IntegrationFacts => {
     const receiver: ReceiverRef = {

@@ -8,6 +8,7 @@ import {
   isListed,
   keepingIncidentOpen,
   newlyResolved,
+  nextSuppressionCheck,
   splitDelayed,
   withDelayedEnds,
   withSuppressedEnds,
@@ -19,7 +20,8 @@ import {
 } from '@tocsin/alerting';
 import type { Group } from '@tocsin/alertmanager-core';
 import type { NextFacts } from '@tocsin/api';
-import { iso, isResolvedAt, type Alert } from '@tocsin/model';
+import type { WallMs } from '@tocsin/kernel';
+import { iso, isResolvedAt, msOf, type Alert } from '@tocsin/model';
 import type { ExplainContext } from './context.ts';
 import { suppressionAt, suppressionWords } from './suppression.ts';
 import { named } from './words.ts';
@@ -27,15 +29,37 @@ import { named } from './words.ts';
 /** Maximum number of other alerts that are checked for suppression. The rest counts as not suppressed. */
 const OTHERS_CHECKED_MAX = 10_000;
 
-/** Returns the alerts of the next flush. Those that fire now still fire then, because their senders repeat them. */
-export function nextBatch({ at, tenant }: ExplainContext, group: Group, own: Alert): Batch {
-  const { nextFlushAt, route } = group;
+interface NextFlush extends Batch {
+  readonly flushAt: WallMs;
+}
+
+/** With `notify_after_mute`, the end of a silence brings the next flush forward. */
+function flushTime(
+  { at, tenant }: ExplainContext,
+  { lastFlushAt, nextFlushAt, route }: Group,
+  { labels }: Alert,
+): WallMs {
+  const by = route.notifyAfterMute === true ? suppressionAt(tenant, route, labels, at) : undefined;
+  if (by?.reason !== 'silence' || lastFlushAt === undefined) return nextFlushAt;
+  const silences = by.silences.flatMap((id) => tenant.log.silences.get(id) ?? []);
+  const end = silences.reduce((latest, { endsAt }) => Math.max(latest, msOf(endsAt)), at);
+  const check = nextSuppressionCheck(route, end);
+  return check < nextFlushAt && suppressionAt(tenant, route, labels, at, check) === undefined
+    ? check
+    : nextFlushAt;
+}
+
+/** Alerts that fire now still fire in the next flush, because their senders repeat them. */
+export function nextFlush(context: ExplainContext, group: Group, own: Alert): NextFlush {
+  const { at, tenant } = context;
+  const { route } = group;
+  const flushAt = flushTime(context, group, own);
   const current = Array.from(group.alerts.values(), (alert) => flushAlertOf(alert, at));
   const ended = current.filter(({ isResolved }) => isResolved).map(({ alert }) => alert);
-  const delayed = tenant.hooks.delayedEnds(group, nextFlushAt, ended);
+  const delayed = tenant.hooks.delayedEnds(group, flushAt, ended);
   const unsuppressed: FlushAlert[] = [];
   const suppressed: FlushAlert[] = [];
-  const byOwn = suppressionAt(tenant, route, own.labels, at, nextFlushAt);
+  const byOwn = suppressionAt(tenant, route, own.labels, at, flushAt);
   // Time intervals are slow to check, and the same for all alerts.
   const unmuted = { ...route, activeTimeIntervals: [], muteTimeIntervals: [] };
   for (const [index, each] of (delayed ? withDelayedEnds(current, delayed) : current).entries()) {
@@ -46,7 +70,7 @@ export function nextBatch({ at, tenant }: ExplainContext, group: Group, own: Ale
         : index < OTHERS_CHECKED_MAX && suppressionAt(tenant, unmuted, labels, at) !== undefined;
     (isSuppressed ? suppressed : unsuppressed).push(each);
   }
-  return { unsuppressed, suppressed };
+  return { flushAt, unsuppressed, suppressed };
 }
 
 export function nextOf(
@@ -54,17 +78,22 @@ export function nextOf(
   group: Group,
   alert: Alert,
   integration: IntegrationConfig,
-  batch: Batch,
+  batch: NextFlush,
 ): NextFacts {
   const { at, tenant } = context;
-  const { nextFlushAt, route } = group;
+  const { route } = group;
+  const { flushAt } = batch;
   const { labels } = alert;
   const ref = { groupName: route.receiver, integration: integration.integration, index: integration.index };
   const entry = tenant.log.nflog.get(group.key, ref);
   const receiver = named(ref);
-  const head = `${nextFlushWords(tenant.isGateOpen, group)}:`;
-  const flushAt = iso(nextFlushAt);
-  const quiet = (text: string): NextFacts => ({ flushAt, wouldSend: false, reason: 'none', text });
+  const head = `${nextFlushWords(tenant.isGateOpen, group, flushAt)}:`;
+  const quiet = (text: string): NextFacts => ({
+    flushAt: iso(flushAt),
+    wouldSend: false,
+    reason: 'none',
+    text,
+  });
   const notSent = (why: string): NextFacts => quiet(`${head} would not send to ${receiver}${why}.`);
 
   const earlier = tenant.running.earlierRoutes?.notifying(labels, route, integration, at);
@@ -76,11 +105,16 @@ export function nextOf(
     const { reason } = answer;
     const cell = reason === 'all alerts resolved' ? tenant.otherCell?.awaitedCell : undefined;
     if (cell !== undefined) return notSent(` unless cell ${cell} answers`);
-    return { flushAt, wouldSend: true, reason, text: `${head} would send to ${receiver} (${reason}).` };
+    return {
+      flushAt: iso(flushAt),
+      wouldSend: true,
+      reason,
+      text: `${head} would send to ${receiver} (${reason}).`,
+    };
   }
-  const suppression = suppressionAt(tenant, route, labels, at, nextFlushAt);
+  const suppression = suppressionAt(tenant, route, labels, at, flushAt);
   if (suppression !== undefined)
-    return notSent(`: ${suppressionWords(tenant, route, suppression, nextFlushAt, at)}`);
+    return notSent(`: ${suppressionWords(tenant, route, suppression, flushAt, at)}`);
   if (!isResolved) return notSent(answer.isHeld === true ? ': it is acknowledged' : ': nothing new');
   if (!integration.sendResolved) return notSent(': send_resolved is false');
   if (delayed.includes(labels.hash)) return notSent(' because of resolve_delay');
@@ -97,12 +131,13 @@ export function nextOf(
 /** Calls the functions that `Draft` calls in a flush. */
 function decision(
   { at, tenant }: ExplainContext,
-  { nextFlushAt, route }: Group,
+  { route }: Group,
   { labels }: Alert,
   { sendResolved, sendResolvedWhenSuppressed }: IntegrationConfig,
-  batch: Batch,
+  batch: NextFlush,
   entry: NflogEntry | undefined,
 ): ReturnType<typeof splitDelayed> & { readonly answer: DedupAnswer } {
+  const { flushAt } = batch;
   const hasIncident = sendResolvedWhenSuppressed === true;
   const all = hasIncident ? withSuppressedEnds(batch, entry) : batch.unsuppressed;
   const { delayed, shown } = splitDelayed(all, entry);
@@ -114,18 +149,19 @@ function decision(
     sendResolved,
     isIncidentOpen: delayed.length > 0 || (hasIncident && keepingIncidentOpen(batch, entry).length > 0),
     repeatIntervalMs: route.repeatIntervalMs,
-    remindSince: isReminded ? nextFlushAt : undefined,
-    isAcknowledged: (tenant.hooks.holdsRepeat(shown)?.until ?? 0) > nextFlushAt,
-    nowMs: nextFlushAt,
+    remindSince: isReminded ? flushAt : undefined,
+    isAcknowledged: (tenant.hooks.holdsRepeat(shown)?.until ?? 0) > flushAt,
+    nowMs: flushAt,
   });
   return { answer, delayed, shown };
 }
 
 function nextFlushWords(
   isGateOpen: boolean,
-  { flushes, lastFlushAt, flushingSince, nextFlushAt }: Group,
+  { flushes, lastFlushAt, flushingSince }: Group,
+  flushAt: WallMs,
 ): string {
   if (!isGateOpen) return 'First check when this replica has started';
-  if (flushingSince !== undefined) return `Next check after the current one, at ${iso(nextFlushAt)}`;
-  return `${flushes === 0 && lastFlushAt === undefined ? 'First' : 'Next'} check at ${iso(nextFlushAt)}`;
+  if (flushingSince !== undefined) return `Next check after the current one, at ${iso(flushAt)}`;
+  return `${flushes === 0 && lastFlushAt === undefined ? 'First' : 'Next'} check at ${iso(flushAt)}`;
 }

@@ -10,6 +10,7 @@ const START = Date.UTC(2026, 10, 22, 12);
 const labels = { alertname: 'Down', team: 'db' };
 const hook = (name: string): object => ({ name, webhook_configs: [{ url: `http://sink.test/${name}` }] });
 const escalating = configurationOf({
+  route: { group_interval: '30m' },
   more: { receivers: [{ ...hook('team'), fallback: 'lead', escalate_after: '1m' }, hook('lead')] },
 });
 const inhibitRules = [{ source_matchers: ['alertname="Outage"'], target_matchers: ['team="db"'] }];
