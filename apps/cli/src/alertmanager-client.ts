@@ -81,19 +81,14 @@ export class HttpAlertmanagerClient implements AlertmanagerClient {
     if (status < 200 || status >= 300) {
       const code = status === 404 ? 'not-found' : status >= 500 ? 'unavailable' : 'invalid';
       const hint = status === 401 ? ' (see --token-file and --http.config.file)' : '';
-      throw new AppError(
-        code,
-        `${place}: ${status} ${printable(errorTextOf(text).slice(0, SAID_MAX))}${hint}`.trim(),
-        {
-          facts: { isAnswer: true, status },
-        },
-      );
+      const why = `${status} ${printable(errorTextOf(text).slice(0, SAID_MAX))}${hint}`.trim();
+      throw new AppError(code, `${place}: ${why}`, { facts: { isAnswer: true, status, why } });
     }
     if (text === '' || method === 'DELETE') return undefined;
     const json = parseJson(text);
     if (json !== undefined) return json;
     const why = 'the answer is not JSON; is this the URL of an alertmanager?';
-    throw new AppError('unavailable', `${place}: ${why}`, { facts: { isAnswer: true } });
+    throw new AppError('unavailable', `${place}: ${why}`, { facts: { isAnswer: true, why } });
   }
 
   async #send(
@@ -131,7 +126,10 @@ export class HttpAlertmanagerClient implements AlertmanagerClient {
       if (!(error instanceof AppError)) throw error;
       const why = error.message.replace(/^\w+ "<redacted>": /, '');
       const shown = error.code === 'deadline' ? `no answer within ${this.#connection.timeoutMs} ms` : why;
-      throw new AppError(error.code, `${place}: ${shown}`, { facts: { isAnswer: true }, cause: error });
+      throw new AppError(error.code, `${place}: ${shown}`, {
+        facts: { isAnswer: true, why: shown },
+        cause: error,
+      });
     }
   }
 

@@ -3,7 +3,7 @@
  * `file:line:column: message`, which editors and CI understand.
  */
 import { dirname } from 'node:path';
-import { loadConfiguration, type Configuration } from '@tocsin/alerting';
+import { loadConfiguration, warningsOf, type Configuration } from '@tocsin/alerting';
 import { outputSettings } from '@tocsin/alertmanager';
 import { checkedConfiguration } from '@tocsin/alertmanager-core';
 import { AppError } from '@tocsin/kernel';
@@ -51,11 +51,11 @@ export async function checkText(
       settingsWarnings: settingsWarnings(readDeps),
       ...(isRecording ? { checkEventRecorder: (section) => void outputSettings(section) } : {}),
     });
-    const warnings = [...configuration.warnings];
+    const warnings = [...configuration.warningDetails];
     for (const glob of configuration.templates)
       if ((await deps.files.readTemplates([glob], folder)).length === 0)
-        warnings.push(`templates: no file matches ${glob}, so these templates were not checked`);
-    return { configuration: { ...configuration, warnings }, errors: [] };
+        warnings.push({ message: `templates: no file matches ${glob}, so these templates were not checked` });
+    return { configuration: { ...configuration, ...warningsOf(warnings) }, errors: [] };
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     const errors = errorsOf(error, file);

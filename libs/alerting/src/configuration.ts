@@ -35,7 +35,26 @@ export interface Configuration {
   readonly hash: number;
   /** Settings that are accepted but questionable: deprecated forms, ambiguous matchers, timings that cannot work. */
   readonly warnings: readonly string[];
+  /** The same warnings with their fields. `warningsOf` returns both forms. */
+  readonly warningDetails: readonly ConfigurationWarning[];
 }
+
+export interface ConfigurationWarning {
+  readonly message: string;
+  /** The position in the configuration file. */
+  readonly at?: { readonly line: number; readonly column: number };
+  /** The setting works as it should, but has a successor. */
+  readonly isDeprecation?: true;
+}
+
+export const warningsOf = (
+  warningDetails: readonly ConfigurationWarning[],
+): Pick<Configuration, 'warningDetails' | 'warnings'> => ({
+  warningDetails,
+  warnings: warningDetails.map(({ at, message }) =>
+    at === undefined ? message : `line ${at.line}, column ${at.column}: ${message}`,
+  ),
+});
 
 /** `claim` (Tocsin only): no replica sends before it has asked the others. `available`: the first in turn sends. */
 export type DedupMode = 'available' | 'claim';

@@ -65,7 +65,6 @@ export * from './grafana/edited-contact-points.ts';
 export * from './grafana/edited-routing.ts';
 export { EXPORTED, exportProvisioning, type ExportedSection } from './grafana/export.ts';
 export { lintConfiguration, lintRules } from './lint/lint.ts';
-export type { LintFinding } from './lint/lint-rule.ts';
 export { ROUTE_ANNOTATION } from '@tocsin/evaluation';
 export * from './replay/masked-secrets.ts';
 export * from './episodes.ts';

@@ -13,7 +13,14 @@ export type { AlertMessage, AlertMessageBody, AlertRecord, TenantRecords } from 
 export type { ReplicaStatus } from './channel/envelope.ts';
 export { noLeases } from './lease/leases.ts';
 export type { Holder, LeaseKey, Leases } from './lease/leases.ts';
-export { checkNames, checks, findingsOf, lastingLines, shortened } from './doctor/checks.ts';
+export {
+  checkNames,
+  checks,
+  findingsOf,
+  findingsWithPorts,
+  lastingLines,
+  shortened,
+} from './doctor/checks.ts';
 export { diagnose } from './doctor/diagnose.ts';
 export type { DiagnoseDeps, Diagnosis, FreshReport, Server, Servers } from './doctor/diagnose.ts';
 export { counted } from './doctor/scene.ts';

@@ -94,9 +94,6 @@ export type FailureReason = (typeof failureReasons)[number];
 /** A line of a notice begins with these words if the alertmanager has shortened the request. */
 export const tooLargeNotice = 'This message was too large';
 
-/** The error of an attempt begins with this if some of its targets have the message. */
-export const partialDeliveryNotice = 'delivered only in part';
-
 /** For this long, receivers answer a request with a known notification id without sending it again. */
 export const outcomeKeptMs = 600_000;
 

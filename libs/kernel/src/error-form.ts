@@ -24,7 +24,15 @@ export function errorSchema(): object {
   return {
     type: 'object',
     description: 'Problem details (RFC 9457). `value` is the beginning of the wrong value, as JSON.',
-    properties: { status: { type: 'integer' }, ...Object.fromEntries(texts) },
+    properties: {
+      status: { type: 'integer' },
+      ...Object.fromEntries(texts),
+      missingReplicas: {
+        type: 'array',
+        description: 'The request may have failed only because these replicas did not answer.',
+        items: { type: 'string' },
+      },
+    },
     required: ['title', 'status', 'detail'],
   };
 }
@@ -100,15 +108,19 @@ export function inErrorForm<R extends HttpResponse>(response: R, facts: AppError
   const status = response.status === 422 ? 400 : response.status;
   const title = TITLES[status] ?? 'Error';
   const detail = errorTextOf(body) || title;
-  const { field, value, expected } = facts;
+  const { field, value, expected, missingReplicas } = facts;
   const { 'content-type': _, ...otherHeaders } = headers;
   return {
     ...response,
     status,
     headers: { ...otherHeaders, 'Content-Type': ERROR_MEDIA_TYPE },
-    body: `${JSON.stringify({ title, status, detail, field, value, expected })}\n`,
+    body: `${JSON.stringify({ title, status, detail, field, value, expected, missingReplicas })}\n`,
   };
 }
+
+/** Reads the field `missingReplicas` of problem details. */
+export const missingReplicasOf = (body: string): readonly string[] =>
+  (parseJson(body) as { readonly missingReplicas?: readonly string[] } | null)?.missingReplicas ?? [];
 
 /** Reads the body of an error: problem details, a JSON string, an object with a `message`, or plain text. */
 export function errorTextOf(body: string): string {

@@ -189,6 +189,8 @@ export type Decision =
        */
       readonly failure: string;
       readonly error: string;
+      /** The attempt has failed, but some of its targets have the message. */
+      readonly isPartial?: true;
     } & AboutNotification &
       Batch)
   | ({

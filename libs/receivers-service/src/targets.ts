@@ -1,6 +1,6 @@
 /** Keeps track of an integration with several targets, so that a retry only goes to those that lack the message. */
 import { contentHash } from '@tocsin/alerting';
-import { partialDeliveryNotice, type NotifyRequest } from '@tocsin/contracts';
+import type { NotifyRequest } from '@tocsin/contracts';
 import type { Delivery, Failure } from './integration.ts';
 
 /** The alertmanagers store and gossip these names, and an address may contain a password. */
@@ -33,6 +33,6 @@ export class Targets {
     if (failure === undefined) return { status: 'delivered', statusCode };
     const error = [...new Set(this.#failures.map((each) => each.error))].join('; ');
     if (this.#reached.size === 0) return { ...failure, error };
-    return { ...failure, error: `${partialDeliveryNotice}: ${error}`, reached: [...this.#reached] };
+    return { ...failure, error: `delivered only in part: ${error}`, reached: [...this.#reached] };
   }
 }

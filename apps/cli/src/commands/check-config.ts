@@ -1,4 +1,5 @@
 /** `tocsin check-config`: would the server accept these files? */
+import { warningsOf } from '@tocsin/alerting';
 import { AppError } from '@tocsin/kernel';
 import {
   CommandFailure,
@@ -46,15 +47,22 @@ export const checkConfig: Command = {
 /** Turns warnings into errors. Deprecated settings work as they should. */
 function withoutWarnings({ configuration, errors }: CheckedFile, file: string): CheckedFile {
   if (configuration === undefined) return { configuration, errors };
-  const isDeprecation = (warning: string): boolean => / deprecated; use /.test(warning);
-  const found = configuration.warnings
-    .filter((warning) => !isDeprecation(warning))
-    .map((warning) => {
-      const { column, line, message } = placeOf(warning);
-      return { file, line, column, path: '', message, isTemplate: false };
-    });
+  const { warningDetails } = configuration;
+  const found = warningDetails
+    .filter(({ isDeprecation }) => !isDeprecation)
+    .map(({ at, message }) => ({
+      file,
+      line: at?.line ?? 0,
+      column: at?.column ?? 0,
+      path: '',
+      message,
+      isTemplate: false,
+    }));
   return {
-    configuration: { ...configuration, warnings: configuration.warnings.filter(isDeprecation) },
+    configuration: {
+      ...configuration,
+      ...warningsOf(warningDetails.filter(({ isDeprecation }) => isDeprecation)),
+    },
     errors: [...found, ...errors],
   };
 }
@@ -109,25 +117,8 @@ function printChecked(name: string, checked: CheckedFile, deps: CommandDeps): vo
     for (const { text } of ofTemplates) deps.print(`  ${text}`);
   }
   deps.print('');
-  for (const warning of checked.configuration?.warnings ?? [])
-    deps.printError(printable(warningText(name, warning)));
-}
-
-function warningText(name: string, warning: string): string {
-  const { column, line, message } = placeOf(warning);
-  return `${name}${line === 0 ? '' : `:${line}:${column}`}: warning: ${message}`;
-}
-
-/** A warning can begin with its position, like an error. */
-function placeOf(warning: string): {
-  readonly line: number;
-  readonly column: number;
-  readonly message: string;
-} {
-  const [, line, column, message] = /^line (\d+), column (\d+): (.*)$/s.exec(warning) ?? [];
-  return message === undefined
-    ? { line: 0, column: 0, message: warning }
-    : { line: Number(line), column: Number(column), message };
+  for (const { at, message } of checked.configuration?.warningDetails ?? [])
+    deps.printError(printable(`${name}${at ? `:${at.line}:${at.column}` : ''}: warning: ${message}`));
 }
 
 function jsonOf(name: string, checked: CheckedFile): unknown {

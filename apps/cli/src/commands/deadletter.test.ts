@@ -16,6 +16,7 @@ const letter = (id: string, more: object = {}): object => ({
   lastAt: '2026-11-21T10:00:00.000Z',
   failures: 1,
   failure: 'clientError',
+  statusCode: 404,
   error: 'no such channel\u001b[2J',
   ...more,
 });

@@ -41,11 +41,16 @@ async function printed(args: readonly string[] = [], others: Record<string, unkn
 
 it('says that one of two alerts was not notified, with the summary of the critical one', async () => {
   await fire({ alertname: 'DiskFull', severity: 'warning', disk: 'a' }, 'a is filling');
-  alertmanager.only.answer = () => ({ status: 'failed', reason: 'clientError', error: 'not found' });
+  alertmanager.only.answer = () => ({
+    status: 'failed',
+    reason: 'clientError',
+    error: 'not found',
+    statusCode: 404,
+  });
   await fire({ alertname: 'DiskFull', severity: 'critical', disk: 'b' }, 'b is full\u001b[2J');
   const text = await printed();
   expect(text).toMatch(/^Most urgent: DiskFull, for 2m\n {2}b is full/);
-  expect(text).toContain('pager was not notified of 1 of 2 alerts: not found.');
+  expect(text).toContain('pager was not notified of 1 of 2 alerts: 404 not found.');
   expect(text).toMatch(/! pager \(webhook\) is failing since \d{4}/);
   expect(text).toMatch(/critical +DiskFull +2 +2m +pager: 1 of 2 not notified/);
   expect(text).not.toContain('\u001b');

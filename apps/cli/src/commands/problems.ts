@@ -41,7 +41,7 @@ export const problems: Command = {
       `Alerts: ${firing} firing, ${inhibited} inhibited, ${silenced} silenced`,
       ...[
         ...doubts
-          .filter(({ text }) => !isCalm || quiet.text !== `${text}.`)
+          .filter((doubt) => !isCalm || doubt !== quiet.doubt)
           .map(({ text, title }) => `${title}. ${text}.`),
         ...replicaTrouble(replicas, page),
         ...receiverTrouble(health),

@@ -50,6 +50,7 @@ export const rulesCheck: Command = {
     const types = new Map(
       [...sources.values()].flatMap((list = []) => list.map(({ type, uid }) => [uid, type] as const)),
     );
+    let hasDialect = false as boolean;
     const results = files.map((file): FileResult => {
       const dataSources = sources.get(file)?.length;
       if (dataSources !== undefined)
@@ -58,7 +59,8 @@ export const rulesCheck: Command = {
       const inFile = (line: string): string => `${file.file}: ${line}`;
       const found: Record<QueryFinding['kind'], string[]> = { invalid: [], warning: [], 'not parsed': [] };
       for (const query of rules.flatMap(({ queries }) => queries)) {
-        const { kind, text = '' } = checkQuery(query, language, features) ?? {};
+        const { isOtherDialect = false, kind, text = '' } = checkQuery(query, language, features) ?? {};
+        hasDialect ||= isOtherDialect;
         if (kind !== undefined)
           found[kind].push(inFile(kind === 'not parsed' ? `${query.where}: ${text}` : text));
       }
@@ -86,7 +88,6 @@ export const rulesCheck: Command = {
       }
     }
     const problems = results.flatMap((result) => result.problems);
-    const hasDialect = problems.some((problem) => /; it looks like \w+$/.test(problem));
     if (problems.length > 0)
       throw new CommandFailure(
         hasDialect ? 'for VictoriaMetrics or Loki, add --language=metricsql or --language=logql' : '',

@@ -82,7 +82,8 @@ export class DemoProcesses {
       child.once('close', () => fail('stopped during the start'));
       child.stderr.on('data', (chunk: Buffer) => {
         output = (output + chunk.toString()).slice(-4_000);
-        if (!output.includes(`msg="Listening on" address=${new URL(plan.url).host}`)) return;
+        // A process logs its own address when it listens there.
+        if (!output.split(/\s/).includes(`address=${new URL(plan.url).host}`)) return;
         clearTimeout(timer);
         resolve();
       });

@@ -24,7 +24,6 @@ interface Payload {
   readonly receiver: string;
   readonly groupKey: string;
   readonly notification_reason: string;
-  readonly notice?: string;
   readonly commonLabels: Labels;
   readonly alerts: readonly { readonly status: string; readonly fingerprint: string }[];
 }
@@ -155,8 +154,8 @@ function messageOf(request: HttpRequest, isRefused: boolean): Message | undefine
   }
 }
 
-function kindOf({ notification_reason: reason, notice = '' }: Payload): Message['kind'] {
-  if (/^This is a (?:replay|test)/.test(notice)) return 'by hand';
+function kindOf({ notification_reason: reason, groupKey }: Payload): Message['kind'] {
+  if (reason === 'replay' || groupKey.startsWith('test/')) return 'by hand';
   if (reason === 'escalation') return 'escalation';
   return reason === 'repeat interval elapsed' || reason === 'mute interval ended' ? 'repeat' : '';
 }

@@ -68,7 +68,8 @@ export async function findServers(
 function rethrow(error: unknown): never {
   if (!(error instanceof AppError)) throw error;
   const isRefused = error.facts['status'] === 401 || error.facts['status'] === 403;
-  throw new AppError(isRefused ? 'permission' : error.code, error.message.replace(/^GET \S+: /, ''));
+  const { why } = error.facts;
+  throw new AppError(isRefused ? 'permission' : error.code, typeof why === 'string' ? why : error.message);
 }
 
 const schedulerReport = async (read: Read): Promise<SchedulerReport> =>

@@ -13,6 +13,8 @@ export interface QueryFinding {
   readonly kind: 'invalid' | 'warning' | 'not parsed';
   /** For a query that was not parsed, this only names its language or data source. */
   readonly text: string;
+  /** The query is invalid as PromQL, but looks like another language. */
+  readonly isOtherDialect?: boolean;
 }
 
 /** Undefined for valid PromQL. `chosen` is one of `LANGUAGES`. Without `features`, all of them are enabled. */
@@ -32,7 +34,8 @@ export function checkQuery(
     if (isEmpty) return { kind: 'invalid', text: problem };
     if (language !== 'PromQL') return notParsed;
     const other = otherLanguageOf(query);
-    return other === undefined ? { kind: 'invalid', text: problem } : { ...notParsed, text: other };
+    if (other !== undefined) return { ...notParsed, text: other };
+    return { kind: 'invalid', text: problem, isOtherDialect: dialectOf(query.expr) !== undefined };
   }
   const hasHoltWinters = query.expr.includes('holt_winters') && promqlProblem(query) !== undefined;
   if (language !== 'PromQL' || !hasHoltWinters) return undefined;

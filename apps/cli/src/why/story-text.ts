@@ -6,7 +6,12 @@ import type { MergedStories, MergedStory } from './merge.ts';
 /** Maximum number of events. The oldest are left out. */
 const STORY_LINES = 60;
 
-const isNext = (sentence: string): boolean => /^(?:Next|First) check/.test(sentence);
+/** Separates what the next flushes would do from the rest of the summary. */
+function partsOf({ answers: [first], summary }: MergedStory): Record<'answer' | 'next', readonly string[]> {
+  const integrations = first?.explanation.groups.flatMap((group) => group.integrations) ?? [];
+  const next = new Set(integrations.flatMap((each) => each.next?.text ?? []));
+  return { answer: summary.filter((sentence) => !next.has(sentence)), next: [...next] };
+}
 
 const VERDICT_WORDS: Readonly<Partial<Record<Verdict, string>>> = {
   'not-wanted': 'not sent on purpose',
@@ -18,8 +23,7 @@ const verdictWords = (verdict: Verdict): string => VERDICT_WORDS[verdict] ?? ver
 
 export function storyText(story: MergedStory, clock: LocalClock): readonly string[] {
   const [first] = story.answers;
-  const answer = story.summary.filter((sentence) => !isNext(sentence));
-  const next = story.summary.filter(isNext);
+  const { answer, next } = partsOf(story);
   const lines = [
     ...answer,
     '',
@@ -49,10 +53,12 @@ export function storiesText(
   const shown = leftOut === 0 ? '' : `; these are ${alerts.length} of them`;
   const lines = [
     `${alerts.length + leftOut} alerts match${shown} (${counts.join(', ')}).`,
-    ...alerts.flatMap(({ answers: [first], summary }) => [
+    ...alerts.flatMap((story) => [
       '',
-      ...(first === undefined ? [] : alertLines({ ...first.explanation.alert, source: null }, clock)),
-      ...summary.filter((sentence) => !isNext(sentence)).map((sentence) => `  ${sentence}`),
+      ...story.answers
+        .slice(0, 1)
+        .flatMap(({ explanation }) => alertLines({ ...explanation.alert, source: null }, clock)),
+      ...partsOf(story).answer.map((sentence) => `  ${sentence}`),
     ]),
     '',
     ...(leftOut === 0

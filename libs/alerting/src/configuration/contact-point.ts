@@ -116,7 +116,8 @@ function readEntry(
   if (misspelt.length > 0 && entry.errors.list.length > known) {
     entry.errors.list.splice(known);
     for (const at of misspelt) entry.errors.add(at, at.path, at.message);
-  } else context.warnings.push(...unread.map((at) => `${placeOf(at)}${at.path}: ${at.message}`));
+  } else
+    context.warnings.push(...unread.map((at) => ({ message: `${placeOf(at)}${at.path}: ${at.message}` })));
   return {
     integration: {
       type: integrationType(schema),

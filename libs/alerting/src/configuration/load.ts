@@ -13,7 +13,7 @@ import { assert } from '@tocsin/kernel';
 import { goQuote, MAX_COMPILE_COST, sharePatternBudget, type MatcherMode } from '@tocsin/model';
 import { Field, DocumentErrors, type DocNode } from '@tocsin/settings';
 import { encodeUtf8, md5 } from '@tocsin/wire';
-import type { Configuration } from '../configuration.ts';
+import { warningsOf, type Configuration, type ConfigurationWarning } from '../configuration.ts';
 import { readEventRecorder } from './event-recorder.ts';
 import { readGlobal } from './global.ts';
 import { readInhibitRule } from './inhibit-rules.ts';
@@ -76,7 +76,10 @@ export function loadConfiguration(document: DocNode, rawText: string, options: L
     compileCost: MAX_COMPILE_COST * CONFIGURATION_FACTOR,
     onExceeded: ({ message }) => warnings.add(`${message}. ${WITHOUT_PATTERN}`),
   });
-  return { ...configuration, warnings: [...configuration.warnings, ...warnings] };
+  return {
+    ...configuration,
+    ...warningsOf([...configuration.warningDetails, ...Array.from(warnings, (message) => ({ message }))]),
+  };
 }
 
 /** Patterns of an operator may need more work than those of a request: about 150 ms. */
@@ -149,14 +152,18 @@ function readConfiguration(document: DocNode, rawText: string, options: LoadOpti
     ...(hasOwnSettings(route) ? { renderedInFull: render(true) } : {}),
     ...(writtenWithVariables.size === 0 ? {} : { writtenWithVariables }),
     hash: configurationHash(rawText),
-    warnings: [
+    ...warningsOf([
       ...context.warnings,
-      ...(isDeprecated ? ['match and match_re are deprecated; use matchers'] : []),
-      ...(muteIntervals.length > 0 ? ['mute_time_intervals is deprecated; use time_intervals'] : []),
-      ...routeWarnings(tree, options.retentionMs),
-    ],
+      ...(isDeprecated ? [deprecation('match and match_re are deprecated; use matchers')] : []),
+      ...(muteIntervals.length > 0
+        ? [deprecation('mute_time_intervals is deprecated; use time_intervals')]
+        : []),
+      ...routeWarnings(tree, options.retentionMs).map((message) => ({ message })),
+    ]),
   };
 }
+
+const deprecation = (message: string): ConfigurationWarning => ({ message, isDeprecation: true });
 
 function readRoot(root: Field, field: Field | undefined, context: ReadingContext): WrittenRoute | undefined {
   const set = setField(field);

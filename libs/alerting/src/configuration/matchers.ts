@@ -49,9 +49,7 @@ function readList(field: Field | undefined, context: ReadingContext): readonly M
   return readItems(field).flatMap((item) => {
     const parsed = item.parsed((text) => parseMatchers(text, context.mode));
     if (parsed?.warning !== undefined) {
-      context.warnings.push(
-        `line ${item.node.line}, column ${item.node.column}: ${item.path}: ${parsed.warning.message}`,
-      );
+      context.warnings.push({ at: item.node, message: `${item.path}: ${parsed.warning.message}` });
     }
     return parsed?.matchers ?? [];
   });

@@ -7,6 +7,7 @@ import { formatDuration, parseDuration } from '@tocsin/settings';
 import type { Field } from '@tocsin/settings';
 import { FileName, Secret, SECRET_TOKEN, type Setting } from './setting.ts';
 import { checkHttpUrl, maskPassword, parseUrl } from './url.ts';
+import type { ConfigurationWarning } from '../configuration.ts';
 
 /** What the readers share in addition to the document. */
 export interface ReadingContext {
@@ -16,7 +17,7 @@ export interface ReadingContext {
    * it.
    */
   readonly folder: string;
-  readonly warnings: string[];
+  readonly warnings: ConfigurationWarning[];
 }
 
 export const setField = (field: Field | undefined): Field | undefined =>

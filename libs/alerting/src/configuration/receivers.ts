@@ -167,9 +167,10 @@ function readStormDigest(
     );
   // This is no error, because an API may replace the contact point of a receiver and keep its other settings.
   if (!integrations.some(({ type }) => schemaOfType(type)?.takesDigests === true))
-    context.warnings.push(
-      `line ${field.node.line}, column ${field.node.column}: ${field.path}: has no effect, because only chat, mail and push messages get digests, and this receiver sends none`,
-    );
+    context.warnings.push({
+      at: field.node,
+      message: `${field.path}: has no effect, because only chat, mail and push messages get digests, and this receiver sends none`,
+    });
   if (perMinute === undefined) return undefined;
   const critical = given === undefined ? [createMatcher('severity', '=', 'critical')] : matchers;
   return {

@@ -115,7 +115,9 @@ export function readContactPointSettings(
   global: GlobalConfig,
   context: ReadingContext,
 ): ReadIntegration {
-  const given = normalizeSettings(schema.settings, field, context.warnings);
+  const warnings: string[] = [];
+  const given = normalizeSettings(schema.settings, field, warnings);
+  for (const message of warnings) context.warnings.push({ message });
   const fields: Fields = given.object(keysOf(schema.settings)) ?? {};
   const entries = readRows(schema.settings, fields, given, { global, context, inherits: () => true });
   schema.check?.(new Map(entries), given);

@@ -13,7 +13,8 @@ import {
   loadUsableParts,
   ruleProblems,
   type Configuration,
-  type LintFinding,
+  type ConfigurationWarning,
+  warningsOf,
   type LoadOptions,
   type RouteNode,
 } from '@tocsin/alerting';
@@ -123,18 +124,20 @@ async function check(
   const unreadable = seams.readSecret && (await unreadableFiles(configuration.receivers, seams.readSecret));
   // Composed configurations have parts that nobody wrote, such as contact points without a route.
   const lint = composed === undefined ? lintConfiguration(configuration, document) : [];
-  const warnings = [
-    ...lint.map(lintText),
-    ...(composed?.warnings ?? []),
-    ...configuration.warnings,
-    ...refused.map((each) => {
-      const { column, line } = placeOf(each);
-      return `line ${line}, column ${column}: ${each.message}; its notifications fail until this is corrected`;
-    }),
-    ...(unreadable ?? []).map((line) => `${line}; notifications fail until it can be read`),
-    ...routeLabelWarnings(configuration.route, set),
+  const unplaced = (messages: readonly string[] = []): ConfigurationWarning[] =>
+    messages.map((message) => ({ message }));
+  const warnings = warningsOf([
+    ...lint.map(({ at, message, path, rule }) => ({ at, message: `${path}: ${message} (${rule})` })),
+    ...unplaced(composed?.warnings),
+    ...configuration.warningDetails,
+    ...refused.map((each) => ({
+      at: placeOf(each),
+      message: `${each.message}; its notifications fail until this is corrected`,
+    })),
+    ...unplaced(unreadable?.map((line) => `${line}; notifications fail until it can be read`)),
+    ...unplaced(routeLabelWarnings(configuration.route, set)),
     ...(await integrationProblems(configuration, document, seams)),
-  ];
+  ]);
   const problems = [
     ...(composed?.problems ?? []),
     ...brokenTemplates.list.map(
@@ -146,24 +149,24 @@ async function check(
     ...configuration,
     templateSet: set,
     templateFiles: [...named, ...parsed],
-    warnings,
+    ...warnings,
     problems,
     ...(composed?.provisioned === undefined ? {} : { provisioned: document }),
   };
 }
 
-const lintText = ({ at, message, path, rule }: LintFinding): string =>
-  `line ${at.line}, column ${at.column}: ${path}: ${message} (${rule})`;
 async function integrationProblems(
   configuration: Configuration,
   document: DocNode,
   { settingsWarnings }: ConfigurationSeams,
-): Promise<readonly string[]> {
+): Promise<readonly ConfigurationWarning[]> {
   if (settingsWarnings === undefined) return [];
   const found = await integrationWarnings(configuration, settingsWarnings);
   return found.map(({ receiverIndex, place, message }) => {
     const { file, line, column } = positionOf(document, ['receivers', receiverIndex, ...place]);
-    return `${file === undefined ? `line ${line}, column ${column}` : `${file}:${line}`}: ${message}`;
+    return file === undefined
+      ? { at: { line, column }, message }
+      : { message: `${file}:${line}: ${message}` };
   });
 }
 

@@ -40,6 +40,7 @@ const configurationOf = (...settings: readonly JsonValue[]): Configuration => ({
   rendered: '',
   hash: 0,
   warnings: [],
+  warningDetails: [],
 });
 
 describe('settings of an integration', () => {

@@ -208,6 +208,7 @@ export function recordAttempt(
       latencyMs,
       failure: outcome.reason,
       error: outcome.error,
+      ...((outcome.reached?.length ?? 0) > 0 && { isPartial: true }),
     },
     span?.traceparent,
   );

@@ -4,7 +4,7 @@
  */
 import type { ReplicaNames } from '@tocsin/alertmanager-core';
 import { replicaDescription, type getCluster, type ReplicaDetails, type ShownCluster } from '@tocsin/api';
-import { findingsOf, type ClusterReport } from '@tocsin/cluster';
+import { findingsWithPorts, type ClusterReport } from '@tocsin/cluster';
 import { hasEverywhere, withTimeout } from '@tocsin/kernel';
 import { isResolvedAt } from '@tocsin/model';
 import type { Call } from '../http/handle.ts';
@@ -80,7 +80,7 @@ export async function shownCluster(
   ]);
   const own = visible(report);
   const peerReports = (others?.answers ?? []).map((answer) => visible(answer.report));
-  const findings = findingsOf({ replicas: [own, ...peerReports], unanswered: [] });
+  const findings = findingsWithPorts({ replicas: [own, ...peerReports], unanswered: [] });
   const { replicaNames } = deps.core;
   if (others === undefined) return withNames({ ...own, findings }, replicaNames);
   const whole = {

@@ -21,7 +21,12 @@ async function refusing(name: string): Promise<TestAlertmanager> {
     configuration: configurationOf(),
   });
   await alertmanager.start();
-  alertmanager.only.answer = () => ({ status: 'failed', reason: 'clientError', error: 'no' });
+  alertmanager.only.answer = () => ({
+    status: 'failed',
+    reason: 'clientError',
+    error: 'no',
+    statusCode: 410,
+  });
   await alertmanager.post(
     { labels: { alertname: name, team: 'db' } },
     ...['db', 'web'].map((team) => ({ labels: { alertname: `${name}Shared`, team } })),
@@ -47,7 +52,7 @@ it('keeps dead letters with alerts of other teams from a limited caller, on ever
     });
   const { body, headers } = await ask('GET', PATH);
   expect(JSON.parse(body as string)).toMatchObject(
-    ['Own', 'Peer'].map((alertname) => ({ groupLabels: { alertname } })),
+    ['Own', 'Peer'].map((alertname) => ({ groupLabels: { alertname }, statusCode: 410 })),
   );
   expect(headers['Tocsin-Missing-Replicas']).toBe('third');
 
@@ -55,7 +60,8 @@ it('keeps dead letters with alerts of other teams from a limited caller, on ever
   const replays = all
     .filter(({ alerts }) => alerts === 2)
     .map(({ id }) => ask('POST', `${PATH}/replay`, JSON.stringify({ id })));
-  expect(await Promise.all(replays)).toMatchObject([{ status: 404 }, { status: 404 }]);
+  const unknown = { status: 404, body: expect.stringContaining('"missingReplicas":["third"]') as string };
+  expect(await Promise.all(replays)).toMatchObject([unknown, unknown]);
 });
 
 it('sends a dead letter once if two people replay it at the same time, and again after a failure', async () => {

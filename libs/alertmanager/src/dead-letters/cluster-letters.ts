@@ -129,7 +129,9 @@ export class ClusterLetters {
     const [first, ...others] = id === '' ? [] : await this.list(id);
     const unanswered = this.missing.size === 0 ? '' : `; ${[...this.missing].join(', ')} did not answer`;
     if (first === undefined)
-      throw new AppError('not-found', `there is no dead letter ${JSON.stringify(id)}${unanswered}`);
+      throw new AppError('not-found', `there is no dead letter ${JSON.stringify(id)}${unanswered}`, {
+        facts: { missingReplicas: [...this.missing] },
+      });
     if (others.length > 0)
       throw AppError.invalid(
         `${others.length + 1} dead letters start with ${id}: enter more digits of the ID`,

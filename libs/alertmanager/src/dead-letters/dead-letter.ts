@@ -36,6 +36,7 @@ export interface Letter {
   /** Alertmanager's reason (such as `clientError`) and the error message of the last failure. */
   readonly failure: string;
   readonly error: string;
+  readonly statusCode: number;
   /** Time of the log entry on which the decision was based. Absent if there was none. */
   readonly against?: Instant;
   /** The alerts whose change was to be notified. */

@@ -117,6 +117,7 @@ function summary(letter: Letter): DeadLetterSummary {
     failures,
     failure,
     error,
+    statusCode: letter.statusCode,
   };
 }
 

@@ -82,6 +82,7 @@ export class DeadLetters {
       failures: (same?.letter.failures ?? 0) + 1,
       failure: outcome.reason,
       error: outcome.error,
+      statusCode: outcome.statusCode,
       ...(entry === undefined ? {} : { against: entry.at }),
       news: news.slice(0, letterAlertsMax),
       payload,

@@ -9,7 +9,15 @@ import { isUnconfirmedEntry, type IntegrationConfig, type NflogEntry } from '@to
 import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { WallMs } from '@tocsin/kernel';
 import { iso, isResolvedAt, msOf, type Alert, type DecisionEvent, type ReceiverRef } from '@tocsin/model';
-import { failedWords, firingWords, heldWords, isFailure, partlyWords, type Answer } from './answer-words.ts';
+import {
+  failedWords,
+  firingWords,
+  heldWords,
+  isFailure,
+  notNotified,
+  partlyWords,
+  type Answer,
+} from './answer-words.ts';
 import { destinationWords, latest } from './history.ts';
 import { suppressionWords, type Suppression } from './suppression.ts';
 import { deliveredWords, duration, named } from './words.ts';
@@ -40,11 +48,9 @@ export function answerNow(about: Case): Answer {
   return (
     answerElsewhere(about) ??
     answerSuppressed(about) ??
-    answerAttempted(about) ?? {
-      // A message that waits behind failing ones is failing, too, although it has no attempt of its own.
-      verdict: currentWait(about) === 'unreachable' ? 'retrying' : 'waiting',
-      text: `Not notified yet: ${waitingWords(about)}.`,
-    }
+    answerAttempted(about) ??
+    // A message that waits behind failing ones is failing, too, although it has no attempt of its own.
+    notNotified(currentWait(about) === 'unreachable' ? 'retrying' : 'waiting', `${waitingWords(about)}.`)
   );
 }
 
@@ -92,23 +98,20 @@ function notifiedWords({ tenant, receiver, events, alert }: Case, entry: NflogEn
 const answerElsewhere = ({ notifiedFirst }: Case): Answer | undefined =>
   notifiedFirst === undefined
     ? undefined
-    : {
-        verdict: 'suppressed',
-        text: `Not notified: ${notifiedFirst} sends to the same destination, and --notifications.once allows one notification.`,
-      };
+    : notNotified(
+        'suppressed',
+        `${notifiedFirst} sends to the same destination, and --notifications.once allows one notification.`,
+      );
 
 function answerSuppressed({ tenant, group, suppression, now }: Case): Answer | undefined {
   if (!tenant.isGateOpen) {
-    return {
-      verdict: 'waiting',
-      text: 'Not notified yet: this replica is starting and waits for the others. Then it sends everything that is due.',
-    };
+    return notNotified(
+      'waiting',
+      'this replica is starting and waits for the others. Then it sends everything that is due.',
+    );
   }
   if (suppression === undefined) return undefined;
-  return {
-    verdict: 'suppressed',
-    text: `Not notified: ${suppressionWords(tenant, group.route, suppression, now)}.`,
-  };
+  return notNotified('suppressed', `${suppressionWords(tenant, group.route, suppression, now)}.`);
 }
 
 /** Reports failed attempts, unless a later one succeeded. */
@@ -118,11 +121,11 @@ function answerAttempted({ alert, events, group, now, receiver }: Case): Answer 
   const isOver = last.decision.type === 'gave-up' || group.flushingSince === undefined;
   const next = isOver ? `; trying again at ${iso(group.nextFlushAt)}` : '; trying again soon';
   const partly = isResolvedAt(alert, now) ? undefined : partlyWords(events, alert.labels.hash);
-  const head = partly ?? `Not notified${isOver ? '' : ' yet'}:`;
-  return {
-    verdict: isOver ? 'failed' : 'retrying',
-    text: `${head} ${named(receiver)} ${failedWords(events, last)}${next}.`,
-  };
+  const verdict = isOver ? 'failed' : 'retrying';
+  const detail = `${named(receiver)} ${failedWords(events, last)}${next}.`;
+  return partly === undefined
+    ? notNotified(verdict, detail)
+    : { verdict, text: `${partly} ${detail}`, isPartial: true };
 }
 
 function waitingWords({ group, events, now, turnWaitMs, tenant }: Case): string {
@@ -159,16 +162,14 @@ function answerResolved(about: Case): Answer {
   if (entry?.resolved.includes(hash) === true) return answerEnd(about, entry);
   const isKnown = entry?.firing.includes(hash) === true;
   if (!isKnown && currentWait(about) === 'storm')
-    return {
-      verdict: 'waiting',
-      text: `Not notified yet: it resolved at ${ended}, but ${waitingWords(about)}.`,
-    };
+    return notNotified('waiting', `it resolved at ${ended}, but ${waitingWords(about)}.`);
   if (!isKnown) {
     return (
-      answerUnsentEnd(about) ?? {
-        verdict: 'resolved-untold',
-        text: `Not notified: it resolved at ${ended}, before ${named(receiver)} was notified that it was firing.`,
-      }
+      answerUnsentEnd(about) ??
+      notNotified(
+        'resolved-untold',
+        `it resolved at ${ended}, before ${named(receiver)} was notified that it was firing.`,
+      )
     );
   }
   const notified = notifiedWords(about, entry);

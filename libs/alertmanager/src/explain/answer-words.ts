@@ -1,7 +1,6 @@
 /** Shared by the answers for now and for the past. */
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { Verdict } from '@tocsin/api';
-import { partialDeliveryNotice } from '@tocsin/contracts';
 import { iso, type DecisionEvent, type ReceiverRef } from '@tocsin/model';
 import { latest, type EventOf } from './history.ts';
 import { deliveredWords, failureWords, list, named, silenceWords } from './words.ts';
@@ -9,7 +8,16 @@ import { deliveredWords, failureWords, list, named, silenceWords } from './words
 export interface Answer {
   readonly verdict: Verdict;
   readonly text: string;
+  /** The text without a leading "Not notified". */
+  readonly detail?: string;
+  readonly isPartial?: true;
 }
+
+export const notNotified = (verdict: Verdict, detail: string): Answer => ({
+  verdict,
+  text: `Not notified${verdict === 'waiting' || verdict === 'retrying' ? ' yet' : ''}: ${detail}`,
+  detail,
+});
 
 type MessageEvent = EventOf<'delivered' | 'gave-up' | 'attempted'>;
 
@@ -41,7 +49,7 @@ export function partlyWords(events: readonly DecisionEvent[], hash: string): str
     ['attempted', 'delivered'],
     ({ decision }) =>
       decision.type === 'delivered' ||
-      (decision.error.includes(partialDeliveryNotice) && decision.firing?.includes(hash) === true),
+      (decision.isPartial === true && decision.firing?.includes(hash) === true),
   );
   return last?.decision.type === 'attempted' ? 'Partly notified: only some recipients have it;' : undefined;
 }

@@ -218,7 +218,7 @@ describe('explanation of an alert whose receivers were notified', () => {
 });
 
 describe('explanation of an alert that only some recipients have got', () => {
-  const error = 'delivered only in part: 550 no such user';
+  const error = '550 no such user';
 
   it.each(['retry', 'failed'] as const)('says so first, also for the past (%s)', async (status) => {
     const alertmanager = await started();
@@ -233,7 +233,25 @@ describe('explanation of an alert that only some recipients have got', () => {
     }
     const later = await explained(alertmanager, 'labels={alertname="Down",instance="b"}');
     expect(later.summary[0]).toMatch(/^Not notified/);
+    const now = await explained(alertmanager, exact);
+    expect([now, later].map(({ groups }) => groups[0]?.integrations[0]?.isPartial)).toEqual([true, false]);
   });
+});
+
+it('has fields for what pages would otherwise cut out of sentences', async () => {
+  const alertmanager = await started();
+  await posted(alertmanager);
+  const [waiting] = (await explained(alertmanager)).groups[0]?.integrations ?? [];
+  expect(waiting?.detail).toMatch(/^its group waits for more alerts/);
+  expect(waiting?.answer).toBe(`Not notified yet: ${waiting?.detail}`);
+  await alertmanager.run(30 * SECOND);
+  const { story } = await explained(alertmanager);
+  expect(story.filter(({ change }) => change !== null)).toMatchObject([
+    { type: 'alert-received', change: 'new' },
+  ]);
+  expect(story.map(({ receiver }) => receiver)).toContain('team');
+  for (const { receiver, text } of story)
+    expect(receiver, text).toBe(text.startsWith('team by ') ? 'team' : null);
 });
 
 it('says that an alert is held while its data source has an outage', async () => {
@@ -242,7 +260,9 @@ it('says that an alert is held while its data source has an outage', async () =>
   await posted(alertmanager, { annotations });
   await alertmanager.run(30 * SECOND);
   expect((await explained(alertmanager)).summary[1]).toMatch(/^The alert is held because its data source/);
+  expect((await explained(alertmanager)).alert.isHeldInOutage).toBe(true);
   await posted(alertmanager, { annotations, endsAt: alertmanager.time(0) });
+  expect((await explained(alertmanager)).alert.isHeldInOutage).toBe(false);
   expect((await explained(alertmanager)).summary.join()).not.toContain('is held');
 });
 

@@ -27,7 +27,7 @@ import { historyOf, isEvent, latest, ofIntegration, historyItems, type EventOf }
 import { receiverFacts } from './receiver-facts.ts';
 import { inhibitionOf, silenceFacts, silencesOf, silenceItems } from './silence-facts.ts';
 import { withNamedInhibitors, withStoredDecisions } from './stored-history.ts';
-import { summaryOf, type IntegrationAnswer } from './summary.ts';
+import { isHeld, summaryOf, type IntegrationAnswer } from './summary.ts';
 import { instantOfRequest, targetOf } from './target.ts';
 
 interface ExplainDeps {
@@ -135,10 +135,17 @@ function isLogIncomplete({ history, target, at }: ExplainContext): boolean {
   return alert !== undefined && !isFromStart;
 }
 
-function alertFacts({ target, isPast, history, at }: ExplainContext): AlertFacts {
+function alertFacts(context: ExplainContext): AlertFacts {
+  const { target, isPast, history, at } = context;
   const { labels, alert } = target;
   const urgency = urgencyName(labels.get('severity') ?? '');
-  const head = { fingerprint: labels.fingerprint, labels: labels.toObject(), urgency, source: null };
+  const head = {
+    fingerprint: labels.fingerprint,
+    labels: labels.toObject(),
+    urgency,
+    source: null,
+    isHeldInOutage: isHeld(context),
+  };
   if (alert !== undefined && !isPast) {
     return {
       ...head,

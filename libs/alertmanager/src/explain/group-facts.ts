@@ -66,7 +66,12 @@ function integrationsNow(context: ExplainContext, group: Group, alert: Alert): r
       index: integration.index,
     };
     const entry = tenant.log.nflog.get(group.key, receiver);
-    const { verdict, text } = answerNow({
+    const {
+      verdict,
+      text,
+      detail = text,
+      isPartial = false,
+    } = answerNow({
       tenant,
       alert,
       group,
@@ -85,6 +90,8 @@ function integrationsNow(context: ExplainContext, group: Group, alert: Alert): r
       sendResolved: integration.sendResolved,
       verdict,
       answer: text,
+      detail,
+      isPartial,
       entry: entry === undefined ? null : entryFacts(tenant, entry, alert),
       next: nextOf(context, group, alert, integration, batch),
     };

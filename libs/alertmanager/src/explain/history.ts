@@ -122,8 +122,11 @@ export function historyItems(
     .map((event): StoryItem => {
       const at = iso(event.at);
       const text = wordsOf(tenant, event, story.hash);
-      const { lastAt = event.at, replica, times = 1, traceId } = event;
-      return { at, replica, type: itemTypeOf(event), text, times, lastAt: iso(lastAt), traceId };
+      const { decision, lastAt = event.at, replica, times = 1, traceId } = event;
+      const type = itemTypeOf(event);
+      const receiver = 'receiver' in decision && type !== 'repeat-held' ? decision.receiver.groupName : null;
+      const change = decision.type === 'alert-received' ? decision.change : null;
+      return { at, replica, type, text, receiver, change, times, lastAt: iso(lastAt), traceId };
     });
   const inOrder = [...recorded, ...extra].sort((left, right) => Date.parse(left.at) - Date.parse(right.at));
   const items: StoryItem[] = [];

@@ -80,6 +80,8 @@ export function silenceItems(
               replica: parts.settings.replica,
               type,
               text,
+              receiver: null,
+              change: null,
               times: 1,
               lastAt: iso(when),
               traceId: '',

@@ -192,8 +192,11 @@ function earlierWords(
   ];
 }
 
-function outageWords({ target: { alert }, isPast, now }: ExplainContext): readonly string[] {
-  if (isPast || alert === undefined || isResolvedAt(alert, now) || !isHeldInOutage(alert)) return [];
+export const isHeld = ({ target: { alert }, isPast, now }: ExplainContext): boolean =>
+  !isPast && alert !== undefined && !isResolvedAt(alert, now) && isHeldInOutage(alert);
+
+function outageWords(context: ExplainContext): readonly string[] {
+  if (!isHeld(context)) return [];
   return ['The alert is held because its data source has an outage, so the problem itself may be over.'];
 }
 

@@ -14,6 +14,8 @@ export function withReplicaNames(explanation: Explanation, names: ReplicaNames):
       integrations: group.integrations.map((each) => ({
         ...each,
         answer: named(each.answer),
+        detail: named(each.detail),
+        next: each.next && { ...each.next, text: named(each.next.text) },
         entry: each.entry && { ...each.entry, peer: each.entry.peer && named(each.entry.peer) },
       })),
     })),

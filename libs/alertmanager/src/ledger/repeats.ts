@@ -54,7 +54,7 @@ export function repeatKey(decision: Decision): string {
       return `${receiver.groupName} ${receiver.integration} ${receiver.index} ${entry?.at} ${reason} ${heldBy?.id}`;
     }
     case 'attempted':
-      return `${decision.notificationId} ${decision.status} ${decision.statusCode} ${decision.failure}`;
+      return `${decision.notificationId} ${decision.status} ${decision.statusCode} ${decision.failure} ${decision.isPartial}`;
     default:
       return 'notificationId' in decision
         ? `${decision.type} ${decision.notificationId}`

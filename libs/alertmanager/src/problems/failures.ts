@@ -27,6 +27,7 @@ const WAIT_MS = 150;
 interface Failure {
   readonly verdict: 'retrying' | 'failed';
   readonly error: string;
+  readonly statusCode: number;
 }
 
 interface FailedAttempt extends Failure {
@@ -69,7 +70,7 @@ export class Failures {
   }
 
   readonly on: NonNullable<Hooks['on']> = {
-    attempted: ({ groupKey, notification, outcome: { error, reason, status }, receiver }) => {
+    attempted: ({ groupKey, notification, outcome: { error, reason, status, statusCode }, receiver }) => {
       if (notification === undefined || notification.pending.context.isTest === true) return;
       // A shutdown that interrupts an attempt says nothing about the receiver.
       if (reason === 'contextCanceled' || (status === 'delivered' && !this.#own.has(groupKey))) return;
@@ -79,7 +80,14 @@ export class Failures {
       const verdict = status === 'retry' ? 'retrying' : 'failed';
       const at = this.#tenant.parts.clock.wall();
       if (status !== 'delivered')
-        failed.push({ groupKey, receiver, at, verdict, error: error.slice(-ANSWER_MAX.errorChars) });
+        failed.push({
+          groupKey,
+          receiver,
+          at,
+          verdict,
+          statusCode,
+          error: error.slice(-ANSWER_MAX.errorChars),
+        });
       this.#own.delete(groupKey);
       if (failed.length > 0) this.#own.set(groupKey, failed);
       dropOldest(this.#own, GROUPS_MAX);
@@ -112,7 +120,7 @@ export class Failures {
     const health = this.#failing.find((each) =>
       isSameReceiver({ ...each, groupName: each.receiver }, receiver),
     );
-    return health && { verdict: 'retrying', error: health.error };
+    return health && { verdict: 'retrying', error: health.error, statusCode: health.statusCode };
   }
 
   /** Asks the other replicas, unless that has just been done. Resolves with whether anything new may be known. */

@@ -25,6 +25,7 @@ const PROBLEMS_MAX = 5_000;
 interface Tally extends Pick<NotifiedReceiver, 'receiver' | 'integration' | 'index'> {
   verdict: NotifiedReceiver['verdict'];
   error: string;
+  statusCode: number;
   at: WallMs | undefined;
   alerts: number;
   unnotified: number;
@@ -73,6 +74,7 @@ const newTally = (receiver: string, { index, integration }: IntegrationConfig): 
   index,
   verdict: 'notified',
   error: '',
+  statusCode: 0,
   at: undefined,
   alerts: 0,
   unnotified: 0,
@@ -82,8 +84,9 @@ function addTo(tally: Tally, tenant: TenantAlertmanager, routed: Routed, now: Wa
   const { alerts, groups, integration, isSuppressed } = routed;
   const { earlierRoutes, intervals } = tenant.running;
   const ref = { groupName: tally.receiver, integration: tally.integration, index: tally.index };
-  const note = (verdict: Tally['verdict'], error = ''): void => {
-    if (worseVerdict(tally.verdict, verdict) !== tally.verdict) Object.assign(tally, { verdict, error });
+  const note = (verdict: Tally['verdict'], { error, statusCode } = { error: '', statusCode: 0 }): void => {
+    if (worseVerdict(tally.verdict, verdict) !== tally.verdict)
+      Object.assign(tally, { verdict, error, statusCode });
   };
   let missing = alerts;
   for (const { key } of groups) {
@@ -105,6 +108,6 @@ function addTo(tally: Tally, tenant: TenantAlertmanager, routed: Routed, now: Wa
       continue;
     }
     const failure = failureStates.of(tenant).of(group, ref, tenant.log.nflog.get(group.key, ref));
-    note(failure?.verdict ?? 'waiting', failure?.error);
+    note(failure?.verdict ?? 'waiting', failure);
   }
 }

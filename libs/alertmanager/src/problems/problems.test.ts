@@ -23,7 +23,7 @@ describe('the list of problems', () => {
     await alertmanager.start();
     alertmanager.only.answer = ({ receiver }) =>
       receiver?.groupName === 'chat'
-        ? { status: 'failed', reason: 'clientError', error: 'no such channel' }
+        ? { status: 'failed', reason: 'clientError', error: 'no such channel', statusCode: 404 }
         : {};
     const times = { startsAt: alertmanager.time(), endsAt: alertmanager.time(HOUR) };
     const post = (alertname: string, labels: object): Promise<unknown> =>
@@ -84,7 +84,7 @@ describe('the list of problems', () => {
         inhibits: 3,
         commonAnnotations: { summary: 'DatabaseDown of db' },
         receivers: [
-          { receiver: 'chat', verdict: 'failed', error: 'no such channel' },
+          { receiver: 'chat', verdict: 'failed', error: 'no such channel', statusCode: 404 },
           { receiver: 'team', verdict: 'notified' },
         ],
       },

@@ -235,7 +235,18 @@ export const getCluster = {
   output: v.object({
     ...report.entries,
     findings: v.array(
-      v.object({ check: text, severity: word(['error', 'warning', 'notice']), seen: texts, fix: text }),
+      v.object({
+        check: text,
+        severity: word(['error', 'warning', 'notice']),
+        seen: texts,
+        fix: text,
+        ports: v.exactOptional(
+          described(
+            v.array(v.object({ address: text, outcome: text, line: text })),
+            'Only for `peer-unreachable`: the lines of `seen` that are about an address.',
+          ),
+        ),
+      }),
     ),
     ...optionalFields({
       alerts: described(alerts, 'Alerts that have fired for a minute. Absent for Prometheus Alertmanager.'),

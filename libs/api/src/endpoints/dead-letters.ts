@@ -27,6 +27,7 @@ const summary = v.object({
   failures: count,
   failure: text,
   error: text,
+  statusCode: described(count, 'The HTTP status that came with `error`, or 0.'),
 });
 export type DeadLetterSummary = TypeOf<typeof summary>;
 

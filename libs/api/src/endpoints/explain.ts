@@ -87,6 +87,7 @@ const alert = v.object({
     'The sender gave no end, so the alert ends when it is no longer sent.',
   ),
   updatedAt: described(timeOrNull, 'When it was last received.'),
+  isHeldInOutage: described(flag, 'Its data source has an outage, so the problem itself may be over.'),
   source: described(v.nullable(text), 'Its `generatorURL`.'),
   annotations: v.exactOptional(described(labels, 'They are deleted soon after the alert has ended.')),
 });
@@ -136,6 +137,8 @@ const integration = v.object({
   sendResolved: flag,
   verdict,
   answer: text,
+  detail: described(text, '`answer` without a leading "Not notified", for a page that shows the verdict.'),
+  isPartial: described(flag, 'The verdict is that of a failure, but some recipients have the message.'),
   entry: described(v.nullable(entry), 'Its entry in the notification log.'),
   next: described(v.nullable(next), 'Null if the alert is in no group.'),
 });
@@ -182,6 +185,11 @@ const storyItem = v.object({
   replica: text,
   type: described(text, 'The type of a decision event, `silence-started` or `silence-ended`.'),
   text,
+  receiver: described(v.nullable(text), 'The receiver with whose name `text` begins.'),
+  change: described(
+    v.nullable(word(['new', 'resolved', 'refired', 'changed'])),
+    'How the alert has changed, if the type is `alert-received`.',
+  ),
   times: described(count, 'The number of repetitions; `lastAt` is the time of the last one.'),
   lastAt: time,
   traceId: text,

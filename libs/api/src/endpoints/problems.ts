@@ -46,6 +46,7 @@ const notifiedReceiver = v.object({
   ),
   at: described(v.nullable(time), 'When it was last notified of one of these alerts.'),
   error: text,
+  statusCode: described(count, 'The HTTP status that came with `error`, or 0.'),
   ...optionalFields({
     alerts: described(count, 'This many firing alerts of the problem are routed to it.'),
     unnotified: described(count, 'This many of them have not reached it.'),

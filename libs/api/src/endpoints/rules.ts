@@ -24,6 +24,10 @@ const common = {
   isRecording: flag,
   state: word(RULE_STATES),
   error: text,
+  cause: described(
+    v.nullable(word(['timeout', 'login-refused', 'no-source'])),
+    'Why the rule fails, if the scheduler knows more than the text of the data source.',
+  ),
   instances: described(count, 'The number of instances that are not normal.'),
   intervalMs: number,
   lastEvaluation: v.nullable(time),

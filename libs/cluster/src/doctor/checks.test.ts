@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { findingsOf } from './checks.ts';
+import { findingsOf, findingsWithPorts } from './checks.ts';
 import type { CellReport, ObservedReplica } from './report.ts';
 
 it('warns once of a data source that several schedulers may write to', () => {
@@ -17,6 +17,32 @@ it('warns once of a data source that several schedulers may write to', () => {
   }));
   expect(findingsOf({ replicas: [], unanswered: [], schedulers })).toMatchObject([
     { check: 'data-source-rights', severity: 'warning', seen: [expect.stringContaining('shop')] },
+  ]);
+});
+
+it('says which address each line about an unreachable peer is about', () => {
+  const address = '10.0.0.2:9094';
+  const replica: ObservedReplica = {
+    name: 'a',
+    status: 'ready',
+    position: 0,
+    members: [{ name: 'a', address: '10.0.0.1:9094', isSelf: true, isTocsin: true, isAbsent: false }],
+    version: '1',
+    configurationHash: 'cafe',
+    alerts: { count: 0, hash: '' },
+    examination: {
+      at: 0,
+      address: '10.0.0.1:9094',
+      label: '',
+      isEncrypted: true,
+      lookups: [{ peer: 'b:9094', addresses: [address] }],
+      probes: [{ address, tcp: 'refused' }],
+    },
+  };
+  const outcome = `nothing listens on ${address}`;
+  const line = `a: ${outcome}`;
+  expect(findingsWithPorts({ replicas: [replica], unanswered: [] })).toMatchObject([
+    { check: 'peer-unreachable', seen: [line], ports: [{ address, outcome, line }] },
   ]);
 });
 

@@ -111,16 +111,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
           ({ who, lookup: { peer, error = 'none in the answer' } }) =>
             `${who}: ${peer} has no address (${error})`,
         ),
-      // An address that is known only from a member is a matter of `advertise-address`.
-      ...outcomes(
-        scene,
-        scene.observed(({ peer }) => peer !== undefined),
-        {
-          refused: 'nothing listens on',
-          silent: 'no connection to',
-        },
-      ),
-      ...outcomes(scene, scene.all, { http: 'a web server answers on', other: 'another service answers on' }),
+      ...unreachablePorts(scene).map(({ line }) => line),
     ],
   },
   'peer-settings': {
@@ -547,15 +538,52 @@ const differingSetting = (
     (setting) => setting,
   );
 
-/** Lists the addresses whose outcome has words. Each line ends with the address, which the console relies on. */
+interface PortOutcome {
+  readonly address: string;
+  /** It does not name the observer, while `line` does. */
+  readonly outcome: string;
+  readonly line: string;
+}
+
+type OutcomeWords = Readonly<Partial<Record<TcpOutcome, string>>>;
+
+/** Lists the addresses whose outcome has words. */
+const portOutcomes = (
+  scene: Scene,
+  entries: readonly ObservedAddress[],
+  words: OutcomeWords,
+): readonly PortOutcome[] =>
+  entries.flatMap(({ who, probe: { address, tcp } }) => {
+    if (words[tcp] === undefined) return [];
+    const outcome = `${words[tcp]} ${scene.nameOf(address)}`;
+    return { address, outcome, line: `${who}: ${outcome}` };
+  });
+
 const outcomes = (
   scene: Scene,
   entries: readonly ObservedAddress[],
-  words: Readonly<Partial<Record<TcpOutcome, string>>>,
-): readonly string[] =>
-  entries.flatMap(({ who, probe: { address, tcp } }) =>
-    words[tcp] === undefined ? [] : `${who}: ${words[tcp]} ${scene.nameOf(address)}`,
-  );
+  words: OutcomeWords,
+): readonly string[] => portOutcomes(scene, entries, words).map(({ line }) => line);
+
+const unreachablePorts = (scene: Scene): readonly PortOutcome[] => [
+  // An address that is known only from a member is a matter of `advertise-address`.
+  ...portOutcomes(
+    scene,
+    scene.observed(({ peer }) => peer !== undefined),
+    { refused: 'nothing listens on', silent: 'no connection to' },
+  ),
+  ...portOutcomes(scene, scene.all, { http: 'a web server answers on', other: 'another service answers on' }),
+];
+
+/** Works like `findingsOf`, and says which address each line of `peer-unreachable` is about. */
+export const findingsWithPorts = (
+  observations: Observations,
+): readonly (Finding & { readonly ports?: readonly PortOutcome[] })[] =>
+  findingsOf(observations).map((finding) => {
+    if (finding.check !== 'peer-unreachable') return finding;
+    const ports = unreachablePorts(new Scene(observations)).filter(({ line }) => finding.seen.includes(line));
+    return { ...finding, ports };
+  });
 
 /** Both ends report lost packets; this lists each link once. */
 function linksWithoutUdp(scene: Scene): readonly string[] {

@@ -1,5 +1,5 @@
 import { checkedAnswer, type Endpoint, type Output } from '@tocsin/api';
-import { messageOf, type Cancel, type HttpResponse } from '@tocsin/kernel';
+import { inErrorForm, messageOf, type Cancel, type HttpResponse } from '@tocsin/kernel';
 import { formatMillis, instantOf } from '@tocsin/model';
 import { failure, json, textOf } from '../answers.ts';
 import { readOf } from '../backends/forwarded-request.ts';
@@ -53,7 +53,10 @@ export async function askSchedulers<E extends Endpoint>(
   if (answers.size === 0)
     return (
       refusal ??
-      failure(503, `no scheduler answers (${[...missing].map((pair) => pair.join(': ')).join('; ')})`)
+      inErrorForm(
+        failure(503, `no scheduler answers (${[...missing].map((pair) => pair.join(': ')).join('; ')})`),
+        { missingReplicas: [...missing.keys()] },
+      )
     );
   const about: Asked = {
     at: formatMillis(instantOf(clock.wall())),

@@ -13,6 +13,7 @@ const rule = (name: string, state: RuleSummary['state'], isEvaluatedHere = true)
   isRecording: false,
   state,
   error: '',
+  cause: null,
   instances: 0,
   intervalMs: 60_000,
   lastEvaluation: null,
@@ -74,9 +75,10 @@ it('names a hung scheduler after a second, and never reports "no rules" when non
     { total: 3, missingReplicas: ['s1'] },
   ]);
   front.server('s2').state = 'down';
-  expect(await read('rules')).toEqual({
-    code: 503,
-    message: 'no scheduler answers (s1: no answer; s2: connection refused)',
+  expect(await read('rules')).toMatchObject({
+    status: 503,
+    missingReplicas: ['s1', 's2'],
+    detail: 'no scheduler answers (s1: no answer; s2: connection refused)',
   });
 });
 

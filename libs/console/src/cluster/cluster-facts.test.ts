@@ -7,16 +7,20 @@ const HOUR = 3_600_000;
 
 it('explains a missing member once, and keeps the findings about other addresses', () => {
   const since = new Date(2026, 0, 1, 21, 11).getTime();
-  const seen = [
-    'a: nothing listens on 10.0.0.2:9094',
-    'c: nothing listens on 10.0.0.2:9094',
-    'a: nothing listens on 110.0.0.2:9094',
-  ];
+  const ports = [
+    ['a', '10.0.0.2:9094'],
+    ['c', '10.0.0.2:9094'],
+    ['a', '110.0.0.2:9094'],
+  ].map(([who, address]) => {
+    const outcome = `nothing listens on ${address}`;
+    return { address, outcome, line: `${who}: ${outcome}` };
+  });
+  const seen = ports.map(({ line }) => line);
   const cluster = {
     members: [{ name: 'a' }, { name: 'c' }],
     missingMembers: [{ name: 'b', address: '10.0.0.2:9094', since }],
     missingReplicas: [],
-    findings: [{ check: 'peer-unreachable', seen }],
+    findings: [{ check: 'peer-unreachable', seen, ports }],
   } as unknown as ShownCluster;
   expect(noticesOf(cluster, since).map(({ text }) => text)).toEqual([
     'b has been missing since 21:11: nothing listens on 10.0.0.2:9094',

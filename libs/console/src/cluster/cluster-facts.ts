@@ -28,12 +28,17 @@ export function noticesOf(
   { findings, members, missingMembers = [], missingReplicas = [] }: ShownCluster,
   now: number,
 ): readonly Notice[] {
-  const portLines = findings.filter(({ check }) => check === 'peer-unreachable').flatMap(({ seen }) => seen);
-  const linesAbout = (address: string): readonly string[] =>
-    portLines.filter((line) => line.endsWith(` ${address}`));
-  const explained = new Set(missingMembers.flatMap(({ address }) => linesAbout(address)));
+  const ports = findings
+    .flatMap((finding) => finding.ports ?? [])
+    .filter((port) => missingMembers.some(({ address }) => address === port.address));
+  const explained = new Set(ports.map(({ line }) => line));
   const missing = missingMembers.map(({ address, name, since }) => ({
-    text: `${name} has been missing since ${formatTime(iso(since), iso(now))}${linesAbout(address)[0]?.replace(/^.*?: /, ': ') ?? ''}`,
+    text: [
+      `${name} has been missing since ${formatTime(iso(since), iso(now))}`,
+      ports.find((port) => port.address === address)?.outcome,
+    ]
+      .filter(Boolean)
+      .join(': '),
     fix: 'Start it, or check the network. If it was removed on purpose, dismiss it.',
   }));
   const found = findings.map(({ fix, seen }) => ({

@@ -44,7 +44,7 @@ export function DeadLetters({
                 </td>
                 <td className="dim" title={letter.error}>
                   {counted(letter.alerts, 'alert')} · {letter.state === 'ended' && 'ended meanwhile · '}
-                  {shortError(letter.error)}
+                  {shortError(letter.error, letter.statusCode)}
                 </td>
                 <td>
                   <div className="row-buttons">

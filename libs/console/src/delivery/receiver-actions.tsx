@@ -26,7 +26,7 @@ async function resend(id: string): Promise<boolean> {
     return status === 'delivered';
   } catch (error) {
     // The letter was sent with another version of it, by a flush, or by somebody else.
-    if (error instanceof RequestError && error.status === 404 && !error.message.includes('did not answer'))
+    if (error instanceof RequestError && error.status === 404 && error.missingReplicas.length === 0)
       return false;
     throw error;
   }

@@ -84,7 +84,7 @@ export function Now(): ReactElement {
         {isCalm ? <Quiet page={page} health={health} quiet={quiet} /> : <LeadCard page={page} />}
         <Figures page={page} view={{ ...view, words }} />
       </div>
-      <Doubts doubts={doubts.filter(({ text }) => !isCalm || quiet.text !== `${text}.`)} />
+      <Doubts doubts={doubts.filter((doubt) => !isCalm || doubt !== quiet.doubt)} />
       <Trouble page={page} health={health} missing={missing} isIncomplete={isIncomplete} />
       <UpdateErrors of={{ 'the problems': error, 'the state of the receivers': healthError }} />
       {isCalm ? (

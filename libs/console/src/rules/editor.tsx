@@ -11,9 +11,6 @@ import { toast } from '../shared/toast.tsx';
 import { ChartOfRule } from './chart.tsx';
 import { ExpressionField } from './expression-field.tsx';
 
-/** The scheduler says where in the request an error is, which means nothing in a form. */
-export const PLACE_IN_REQUEST: RegExp = /line 1, column 1: |^steps\.|groups\[0\]\.(?:rules\[0\][.:] ?)?/g;
-
 export function Editor({ page: { definition: latest, rule } }: { readonly page: RulePage }): ReactElement {
   const [definition] = useState(latest);
   const [patch, setPatch] = useState<RulePatch>({});
@@ -41,7 +38,7 @@ export function Editor({ page: { definition: latest, rule } }: { readonly page: 
           </p>
         )}
         {save.error !== null && save.variables === patch && (
-          <ErrorNotice>Cannot save: {save.error.message.replaceAll(PLACE_IN_REQUEST, '')}</ErrorNotice>
+          <ErrorNotice>Cannot save: {save.error.message}</ErrorNotice>
         )}
         <p className="toolbar">
           <button className="button main" disabled={save.isPending}>

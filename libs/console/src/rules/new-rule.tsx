@@ -15,7 +15,7 @@ import { confirmed, saveFailure, savedWords } from '../shared/saving.ts';
 import { call, RequestError, save } from '../shared/server.ts';
 import { toast } from '../shared/toast.tsx';
 import { ChartOfRule } from './chart.tsx';
-import { PLACE_IN_REQUEST, RuleFields } from './editor.tsx';
+import { RuleFields } from './editor.tsx';
 import { OWN_PACE } from './parts.tsx';
 import { Trial, type WrittenRule } from './trial.tsx';
 
@@ -124,7 +124,7 @@ export function NewRule(): ReactElement {
           </div>
           {create.error !== null && (
             <ErrorNotice>
-              {saveFailure(create.error).replaceAll(PLACE_IN_REQUEST, '')}
+              {saveFailure(create.error)}
               {create.error instanceof RequestError && create.error.status === 409 && (
                 <>
                   . Nothing was replaced. Choose another group, or{' '}

@@ -2,9 +2,10 @@ import { expect, it } from 'vitest';
 import { changesOf, failureOf, rulesSummary } from './rule-words.ts';
 
 it('names the schedulers on which a rule fails, unless it fails on all', () => {
-  const rule = { error: 'connect ECONNREFUSED 10.0.0.1:9090', evaluatedBy: ['s1', 's2'] };
+  const rule = { cause: null, error: 'connect ECONNREFUSED 10.0.0.1:9090', evaluatedBy: ['s1', 's2'] };
   expect(failureOf({ ...rule, failingOn: ['s2'] })).toBe('The data source is unreachable on s2');
   expect(failureOf({ ...rule, failingOn: ['s1', 's2'] })).toBe('The data source is unreachable');
+  expect(failureOf({ ...rule, cause: 'timeout', failingOn: ['s2'] })).toBe('The query takes too long on s2');
 });
 
 it('shows only the values that a version has changed', () => {

@@ -60,27 +60,35 @@ const REASONS: Labels = {
 /** Returns why an instance has a state like `Normal (Updated)`, or undefined if its values have decided. */
 export const reasonOf = (state: string): string | undefined => REASONS[/\((\w+)/.exec(state)?.[1] ?? ''];
 
-const CAUSES: readonly (readonly [RegExp, string])[] = [
+const CAUSES: Readonly<Record<NonNullable<RuleRow['cause']>, string>> = {
+  timeout: 'The query takes too long',
+  'login-refused': 'The data source refuses the login',
+  'no-source': 'The data source does not exist',
+};
+
+/** Data sources and Node.js report these causes only as text. */
+const FOREIGN_ERRORS: readonly (readonly [RegExp, string])[] = [
   [/parse error|syntax error|unknown function/i, 'The expression is invalid'],
   [/duplicate series|many-to-many|multiple matches|same labelset/i, 'Several series have the same labels'],
   [
     /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|EHOSTUNREACH|connection refused|no such host/i,
     'The data source is unreachable',
   ],
-  [/no answer within|timed out|deadline exceeded/i, 'The query takes too long'],
-  [/(?:answered|status) 40[13]\b/i, 'The data source refuses the login'],
-  [/no data source has/i, 'The data source does not exist'],
+  [/timed out|deadline exceeded/i, CAUSES.timeout],
   [/exceeded limit|too many samples/i, 'The result is too large'],
 ];
 
 /** Says why a rule fails, and where, if it does not fail everywhere. The original error belongs beside this. */
 export function failureOf({
+  cause,
   error,
   evaluatedBy,
   failingOn,
-}: Pick<RuleRow, 'error' | 'evaluatedBy' | 'failingOn'>): string {
-  const cause = CAUSES.find(([pattern]) => pattern.test(error))?.[1] ?? 'The evaluation fails';
-  return failingOn.length < evaluatedBy.length ? `${cause} on ${listed(failingOn)}` : cause;
+}: Pick<RuleRow, 'cause' | 'error' | 'evaluatedBy' | 'failingOn'>): string {
+  const text =
+    (cause ? CAUSES[cause] : FOREIGN_ERRORS.find(([pattern]) => pattern.test(error))?.[1]) ??
+    'The evaluation fails';
+  return failingOn.length < evaluatedBy.length ? `${text} on ${listed(failingOn)}` : text;
 }
 
 export const formatMs = (ms: number): string => (ms < 1_000 ? `${ms} ms` : `${(ms / 1_000).toFixed(1)} s`);

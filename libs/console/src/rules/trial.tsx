@@ -7,7 +7,6 @@ import { Pending } from '../shared/page.tsx';
 import { call, write } from '../shared/server.ts';
 import { matchersOfLabels } from '../shared/view.ts';
 import { counted, formatCount, withLocalTimes, type Labels } from '../shared/words.ts';
-import { PLACE_IN_REQUEST } from './editor.tsx';
 import { OWN_PACE } from './parts.tsx';
 import { ownLabels } from './rule-words.ts';
 
@@ -37,10 +36,7 @@ export function Trial({ rule }: { readonly rule: WrittenRule }): ReactElement {
     queryFn: () => write<readonly TriedAlert[]>('POST', '/api/v1/rule/test/prometheus', rule),
     ...ON_REQUEST,
   });
-  if (alerts === undefined || error !== null)
-    return (
-      <Pending what="the alerts" error={error && new Error(error.message.replaceAll(PLACE_IN_REQUEST, ''))} />
-    );
+  if (alerts === undefined || error !== null) return <Pending what="the alerts" error={error} />;
   const fixed = Object.entries(rule.labels).filter(([, value]) => !value.includes('{{'));
   const example = { labels: { alertname: rule.alert, ...Object.fromEntries(fixed) }, annotations: {} };
   return (

@@ -59,7 +59,7 @@ describe('a screen on which nothing fires', () => {
   it.each<readonly [string, Partial<Signs>]>([
     [
       'rules are evaluated. No scheduler answers',
-      { rules: new Error('no scheduler answers (a: no answer)') },
+      { rules: Object.assign(new Error('503'), { missingReplicas: ['a'] }) },
     ],
     ['rules are evaluated. The evaluation of 2 rules is overdue', { rules: rules({ overdue: 2 }) }],
     ['rules are evaluated. No scheduler has evaluated', { rules: rules({ lastEvaluation: null }) }],

@@ -18,7 +18,8 @@ export type RuleSigns = Pick<RuleList, 'at' | 'counts' | 'health' | 'problems'>;
 export interface Signs {
   readonly problems: Pick<ProblemPage, 'at' | 'heartbeat' | 'isStarting'> | Error | undefined;
   readonly replicas: Pick<Replicas, 'isIncomplete' | 'isDatabaseUnreachable'> | Error | undefined;
-  readonly rules: RuleSigns | Error | undefined | 'no schedulers';
+  readonly rules:
+    RuleSigns | (Error & { readonly missingReplicas?: readonly string[] }) | undefined | 'no schedulers';
 }
 
 /** Both texts lack their last full stop. */
@@ -38,6 +39,8 @@ export interface Assurance {
     readonly kind: string;
     readonly title: string;
     readonly text: string;
+    /** The doubt that this repeats. */
+    readonly doubt?: Doubt | undefined;
   };
 }
 
@@ -47,9 +50,15 @@ const NOTHING_FIRES = 'Nothing is firing';
 export function assuranceOf(signs: Signs): Assurance {
   const { problems, replicas, rules } = signs;
   const doubts = [...ruleDoubts(rules), ...heartbeatDoubts(problems), ...databaseDoubts(signs)];
-  const say = (tone: Assurance['quiet']['tone'], kind: string, title: string, text: string): Assurance => ({
+  const say = (
+    tone: Assurance['quiet']['tone'],
+    kind: string,
+    title: string,
+    text: string,
+    doubt?: Doubt,
+  ): Assurance => ({
     doubts,
-    quiet: { tone, kind, title, text },
+    quiet: { tone, kind, title, text, doubt },
   });
   const failure = [problems, replicas].find((each) => each instanceof Error);
   if (failure !== undefined)
@@ -67,7 +76,8 @@ export function assuranceOf(signs: Signs): Assurance {
       'It waits for the state of the other replicas.',
     );
   const [worst] = doubts;
-  if (worst !== undefined) return say('doubtful', 'No alert is known to fire', worst.title, `${worst.text}.`);
+  if (worst !== undefined)
+    return say('doubtful', 'No alert is known to fire', worst.title, `${worst.text}.`, worst);
   if (problems === undefined || replicas === undefined || rules === undefined)
     return say('unconfirmed', 'Checking…', NOTHING_FIRES, '');
   const evidence = evidenceOf(signs);
@@ -108,7 +118,7 @@ function heartbeatDoubts(problems: Signs['problems']): readonly Doubt[] {
 export function ruleDoubts(rules: Signs['rules']): readonly Doubt[] {
   if (rules === undefined || rules === 'no schedulers') return [];
   if (rules instanceof Error) {
-    const text = rules.message.startsWith('no scheduler answers')
+    const text = rules.missingReplicas?.length
       ? 'No scheduler answers, so new problems may go unnoticed'
       : `Cannot ask the schedulers: ${rules.message}`;
     return [{ title: NOT_EVALUATED, text, place: 'Cluster' }];

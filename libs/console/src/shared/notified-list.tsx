@@ -68,7 +68,7 @@ const titleOf = (each: Notified, now: string): string =>
     missingPart(each),
     VERDICT_WORDS[each.verdict],
     each.verdict === 'notified' && each.at !== null && `at ${formatTime(each.at, now)}`,
-    each.error !== '' && `(${shortError(each.error)})`,
+    each.error !== '' && `(${shortError(each.error, each.statusCode)})`,
   ]
     .filter(Boolean)
     .join(' ');

@@ -3,7 +3,10 @@ import { worseVerdict, type NotifiedReceiver, type ProblemEscalation, type Shown
 import { shortError } from './problem.ts';
 import { formatCount, listed, unconfirmedWords } from './words.ts';
 
-export interface Notified extends Pick<NotifiedReceiver, 'at' | 'error' | 'receiver' | 'verdict'> {
+export interface Notified extends Pick<
+  NotifiedReceiver,
+  'at' | 'error' | 'statusCode' | 'receiver' | 'verdict'
+> {
   /** Both numbers are 0 if the server does not count. */
   readonly alerts: number;
   readonly unnotified: number;
@@ -72,12 +75,12 @@ export const isMissed = (each: Counted): boolean =>
   isUnnotified(each) || (each.verdict !== 'muted' && missingPart(each) !== '');
 
 /** Returns `pager was not notified of 1 of 2 alerts: 404 not found.` */
-export function missedWords(each: Counted & Pick<Notified, 'error' | 'receiver'>): string {
-  const { error, receiver, verdict } = each;
+export function missedWords(each: Counted & Pick<Notified, 'error' | 'receiver' | 'statusCode'>): string {
+  const { error, receiver, statusCode, verdict } = each;
   const part = missingPart(each) && ` of ${missingPart(each)} alerts`;
   if (verdict === 'muted') return `${receiver} is deliberately not notified${part}.`;
   if (!isUnnotified(each)) return `${receiver} has not been notified${part} yet.`;
-  return `${receiver} ${part === '' ? 'could not be' : 'was not'} notified${part}${error && `: ${shortError(error)}`}.`;
+  return `${receiver} ${part === '' ? 'could not be' : 'was not'} notified${part}${error && `: ${shortError(error, statusCode)}`}.`;
 }
 
 interface Sentence {

@@ -67,6 +67,7 @@ it('names first who was not notified, with the worst verdict of each receiver', 
     verdict,
     at: null,
     error,
+    statusCode: 0,
   });
   const found = notifiedOf([
     problem('a', { receivers: [receiver('pager', 'notified'), receiver('chat', 'notified')] }),
@@ -81,7 +82,15 @@ it('names first who was not notified, with the worst verdict of each receiver', 
 });
 
 it('adds up the alerts of a fold, but not those of two integrations', () => {
-  const slack = { receiver: 'chat', integration: 'slack', index: 0, at: null, error: '', alerts: 2 };
+  const slack = {
+    receiver: 'chat',
+    integration: 'slack',
+    index: 0,
+    at: null,
+    error: '',
+    statusCode: 0,
+    alerts: 2,
+  };
   const whole: NotifiedReceiver = { ...slack, verdict: 'notified', unnotified: 0 };
   const receivers: NotifiedReceiver[] = [{ ...slack, verdict: 'waiting', unnotified: 1 }];
   const folded = { problems: 2, alerts: 2, inhibits: 0, receivers };
@@ -112,9 +121,9 @@ it('only links to web addresses', () => {
 });
 
 it('shortens errors to what says most', () => {
-  expect(shortError('unexpected status code 503: x')).toBe('503 x');
+  expect(shortError('unexpected status code 503: x', 503)).toBe('503 x');
   expect(shortError('channel "#x": unexpected status code 404: channel_not_found', 404)).toBe(
     '404 channel_not_found',
   );
-  expect(shortError('connect ECONNREFUSED 10.0.0.1:80')).toBe('connect ECONNREFUSED 10.0.0.1:80');
+  expect(shortError('connect ECONNREFUSED 10.0.0.1:80', 0)).toBe('connect ECONNREFUSED 10.0.0.1:80');
 });

@@ -137,8 +137,7 @@ export const RUNBOOKS = ['runbook_url', 'runbook', 'runbookUrl'] as const;
 export const DASHBOARDS = ['dashboard_url', 'dashboard', 'dashboardUrl', 'grafana'] as const;
 
 /** `404 channel_not_found`: the end of an error says most; its tooltip shows all of it. */
-export function shortError(error: string, knownStatus: number = 0): string {
-  const statusCode = knownStatus || Number(/status code (\d{3})\b/.exec(error)?.[1] ?? 0);
+export function shortError(error: string, statusCode: number): string {
   const parts = error.split(/:\s+/).filter((part) => part.trim() !== '');
   const end = (parts.at(-1) ?? '').trim();
   const text = end.length > 60 ? `${end.slice(0, 59)}…` : end;

@@ -16,7 +16,7 @@ import {
   type ReceiversHealth,
   type ShownCluster,
 } from '@tocsin/api';
-import { errorTextOf } from '@tocsin/kernel';
+import { errorTextOf, missingReplicasOf } from '@tocsin/kernel';
 
 /** Address of the first page, relative to the current one. Proxies may add a prefix that the server does not know. */
 const relativeRoot = document.documentElement.dataset['root'] ?? './';
@@ -86,10 +86,12 @@ const ERROR_CHARS_MAX = 1_000;
 /** The server has answered with an error. */
 export class RequestError extends Error {
   readonly status: number;
+  readonly missingReplicas: readonly string[];
 
   constructor(status: number, body: string) {
     super(errorTextOf(body).slice(0, ERROR_CHARS_MAX) || `HTTP status ${status}`);
     this.status = status;
+    this.missingReplicas = missingReplicasOf(body);
   }
 }
 

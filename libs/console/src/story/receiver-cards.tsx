@@ -7,7 +7,7 @@ import { Button } from '../shared/controls.tsx';
 import { VERDICT_SIGNS } from '../shared/notified-list.tsx';
 import { isUnnotified, VERDICT_WORDS } from '../shared/notified.ts';
 import { useSentMessage } from '../shared/sent-message.ts';
-import { isFailure, isPartlyNotified, type ReceiverCard } from './story-facts.ts';
+import { isFailure, type ReceiverCard } from './story-facts.ts';
 import { Time } from '../shared/time.tsx';
 import { counted, listed, withLocalTimes } from '../shared/words.ts';
 
@@ -33,7 +33,7 @@ export const ReceiverCards = ({
           <i aria-hidden="true">{VERDICT_SIGNS[card.verdict]}</i> {card.receiver}{' '}
           <span>
             {card.integration} · {card.missing}{' '}
-            {isPartlyNotified(card) ? 'partly notified' : VERDICT_WORDS[card.verdict]}
+            {card.facts?.isPartial ? 'partly notified' : VERDICT_WORDS[card.verdict]}
           </span>
         </h3>
         <p>
@@ -56,12 +56,12 @@ function CardText({ at, card }: Props<ReceiverCard>): ReactElement {
   if (isUnnotified(card) && sent[0] !== undefined) {
     const failed = sent.filter(({ outcome }) => isFailure(outcome));
     const [attempts, count] = [failed.flatMap((each) => each.attempts), attemptCount(failed)];
+    const isMinimum = failed.some((each) => each.mayHaveEarlierAttempts);
     const first = attempts.reduce((oldest, each) => (each.at < oldest ? each.at : oldest), sent[0].at);
     return (
       <>
-        Failed {attempts.length === 1 ? count.replace('1', 'once') : `${count} times`},{' '}
-        {count.startsWith('at least') ? 'already' : 'first'} at{' '}
-        <Time at={first} now={at} withSeconds strong />: <b>{error}</b>.
+        Failed {attempts.length === 1 ? `${isMinimum ? 'at least ' : ''}once` : `${count} times`},{' '}
+        {isMinimum ? 'already' : 'first'} at <Time at={first} now={at} withSeconds strong />: <b>{error}</b>.
         {verdict === 'retrying'
           ? ' Tocsin keeps trying.'
           : next !== null && (
@@ -76,7 +76,7 @@ function CardText({ at, card }: Props<ReceiverCard>): ReactElement {
   const delivered = sent.filter(({ outcome }) => !isFailure(outcome));
   const [last] = delivered;
   if ((verdict !== 'notified' && verdict !== 'unconfirmed') || last === undefined)
-    return <>{withLocalTimes((facts?.answer ?? '').replace(/^Not notified(?: yet)?: /, ''), at)}</>;
+    return <>{withLocalTimes(facts?.detail ?? '', at)}</>;
   return (
     <>
       {delivered.length === 1 ? 'Once, at ' : `${delivered.length} times, last at `}

@@ -17,6 +17,8 @@ const group = (
       sendResolved: true,
       verdict,
       answer: '',
+      detail: '',
+      isPartial: false,
       entry: null,
       next: { flushAt: at(30), wouldSend, reason: 'first notification', text: '' },
     },
@@ -93,18 +95,22 @@ describe('the answer', () => {
 });
 
 it('tells the story in order, once for all replicas, and ends with what happens next', () => {
-  const routed = 'routed to pager (route {}/{severity="critical"}/1), chat (route {}/{team=~"a|b"}/2)';
+  const routed = 'routed to pager, chat';
   const item = (replica: string, type: string, text: string): Explanation['story'][number] => ({
     at: at(19),
     replica,
     type,
     text,
+    receiver: null,
+    change: null,
     times: 1,
     lastAt: at(19),
     traceId: '',
   });
   const story = [
     item('am-1', 'configuration-loaded', 'x'),
+    { ...item('am-1', 'alert-received', 'x'), change: 'new' as const },
+    { ...item('am-1', 'resolved-not-sent', 'pager by slack: x'), receiver: 'pager' },
     item('am-1', 'alert-routed', routed),
     item('am-2', 'alert-routed', routed),
   ];
@@ -115,6 +121,8 @@ it('tells the story in order, once for all replicas, and ends with what happens 
   ]);
   expect(items.map(({ replicas, text, tone }) => [tone, text, ...replicas])).toEqual([
     ['plain', 'Began to fire at its source'],
+    ['plain', 'Alert received', 'am-1'],
+    ['plain', 'pager by slack: x', 'am-1'],
     ['plain', 'Routed to pager, chat', 'am-1', 'am-2'],
     ['good', 'pager was notified by slack: first notification, 3 firing', 'am-1'],
     ['bad', 'chat could not be notified by slack: 404 gone', 'am-1'],
@@ -154,8 +162,10 @@ describe('the story of an alert that has ended', () => {
 });
 
 it('says that a receiver was partly notified if only some recipients have the message', () => {
-  const answer = 'Partly notified: only some recipients have it; mail by email failed';
-  const integrations = group('mail', 'failed', true).integrations.map((each) => ({ ...each, answer }));
+  const integrations = group('mail', 'failed', true).integrations.map((each) => ({
+    ...each,
+    isPartial: true,
+  }));
   const cards = receiverCards({ groups: [{ integrations }] as unknown as readonly Group[] }, [
     sent('mail', 'failed', 'delivered only in part: no such user'),
   ]);

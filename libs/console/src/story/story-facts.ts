@@ -2,7 +2,7 @@
  * Turns the explanation of an alert and the ledger of notifications into what the page says. The ledger knows who
  * received what, also from before a restart. The explanation knows why, and what happens next.
  */
-import type { Explanation, NotificationPage, NotifiedReceiver } from '@tocsin/api';
+import type { Explanation, NotificationPage, NotifiedReceiver, StoryItem } from '@tocsin/api';
 import { isUnnotified, missedWords, missingPart } from '../shared/notified.ts';
 import { shortError } from '../shared/problem.ts';
 import { listed, unconfirmedWords } from '../shared/words.ts';
@@ -76,7 +76,7 @@ export function receiverCards(
 
 function withVerdict(key: string, row: NotifiedReceiver, own: ReceiverCard | undefined): ReceiverCard {
   const { integration, receiver, verdict } = row;
-  const [missing, error] = [missingPart(row), shortError(row.error)];
+  const [missing, error] = [missingPart(row), shortError(row.error, row.statusCode)];
   const note =
     verdict === 'notified' || verdict === 'unconfirmed'
       ? `${receiver} was sent all alerts that are routed to it.`
@@ -86,10 +86,6 @@ function withVerdict(key: string, row: NotifiedReceiver, own: ReceiverCard | und
   if (own?.verdict === verdict) return { ...own, missing, note };
   return { key, receiver, integration, verdict, missing, note, error, sent: [], facts: undefined };
 }
-
-/** The verdict is that of a failure, because the other recipients still lack the message. */
-export const isPartlyNotified = ({ facts }: ReceiverCard): boolean =>
-  facts?.answer.startsWith('Partly notified') === true;
 
 export const isFailure = (outcome: Notification['outcome'] | undefined): outcome is 'failed' | 'retrying' =>
   outcome === 'failed' || outcome === 'retrying';
@@ -123,7 +119,7 @@ export function answerOf(cards: readonly ReceiverCard[], summary: readonly strin
   if (failed.length > 0) {
     const errors = new Set(cards.filter(isUnnotified).map(({ error }) => error));
     const [error = ''] = errors.size === 1 ? errors : [];
-    const how = cards.filter(isUnnotified).every(isPartlyNotified) ? 'only partly' : 'not';
+    const how = cards.filter(isUnnotified).every(({ facts }) => facts?.isPartial) ? 'only partly' : 'not';
     const [missing = ''] = failed.length === 1 ? cards.filter(isUnnotified).map((card) => card.missing) : [];
     return `${were(failed)} ${how} notified${missing && ` of ${missing} alerts`}${error === '' ? '' : `: ${error}`}.${notified.length > 0 ? ` ${were(notified)}.` : ''}`;
   }
@@ -181,14 +177,15 @@ export function timelineOf(
   const firstSentAt = notifications
     .flatMap(({ attempts }) => attempts)
     .reduce((first, { at }) => (at < first ? at : first), '9');
-  for (const { at, lastAt, replica, text, times, type } of story) {
+  for (const item of story) {
+    const { at, lastAt, replica, times, type } = item;
     // Alerts are routed again after a restart.
     const isRepeated = type === 'alert-routed' && at > firstSentAt;
     if (!isRepeated && !LEFT_OUT.has(type))
       items.push({
         at,
         tone: 'plain',
-        text: sentence(type, text),
+        text: sentence(item),
         ...(times > 1 ? { until: lastAt } : {}),
         replicas: [replica],
       });
@@ -247,14 +244,17 @@ function shortened(items: readonly TimelineItem[]): readonly TimelineItem[] {
   return [...items.slice(0, STEPS.first), gap, ...items.slice(-STEPS.last)];
 }
 
-/** The words of the command line start in lower case and contain the ids of routes. */
-function sentence(type: string, text: string): string {
-  if (type === 'flush-due') return 'Its group was due for notification';
-  const short = type === 'alert-routed' ? text.replaceAll(/ \(route .*?\)(?=, |$)/g, '') : text;
-  const words = type === 'alert-received' ? short.replace(/: from .*$/, '') : short;
-  const startsWithReceiver =
-    /^\S+ by [a-z\d_]+(?:\[\d+\])?:/.test(words) && type !== 'acknowledgement-changed';
-  return startsWithReceiver ? words : words.charAt(0).toUpperCase() + words.slice(1);
+const CHANGES: Readonly<Record<NonNullable<StoryItem['change']>, string>> = {
+  new: 'Alert received',
+  resolved: 'Alert resolved',
+  refired: 'Alert fires again',
+  changed: 'Annotations of the alert changed',
+};
+
+/** The texts are written for the command line, so they start in lower case. */
+function sentence({ change, receiver, text }: StoryItem): string {
+  if (change !== null) return CHANGES[change];
+  return receiver === null ? text.charAt(0).toUpperCase() + text.slice(1) : text;
 }
 
 function nextWords({ next, receiver, verdict }: Integration, notifications: readonly Notification[]): string {

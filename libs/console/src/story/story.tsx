@@ -129,7 +129,6 @@ function StoryOf({
 
   const notifications = ledger?.notifications ?? [];
   const cards = receiverCards(explanation, notifications, (problem ?? ownRow)?.receivers);
-  const heldNote = explanation.summary.find((sentence) => sentence.startsWith('The alert is held'));
   const { alert, at } = explanation;
   const since = problem?.since ?? alert.startsAt;
   const hasEnded = alert.state === 'resolved';
@@ -164,7 +163,11 @@ function StoryOf({
       <StoryAcks explanation={explanation} />
       <UpdateErrors of={{ 'this explanation': error, 'the notifications': ledgerError }} />
       <h2 className="answer">{withLocalTimes(answerOf(cards, explanation.summary), at)}</h2>
-      {heldNote !== undefined && <p className="dim">{heldNote}</p>}
+      {alert.isHeldInOutage && (
+        <p className="dim">
+          The alert is held because its data source has an outage, so the problem itself may be over.
+        </p>
+      )}
       <ReceiverCards cards={cards} at={at} />
       <AlertPanels alert={alert} at={at}>
         <Related explanation={explanation} notifications={notifications} />

@@ -20,8 +20,9 @@ export function WhyNot({
   );
   const names = [...new Set((health?.receivers ?? []).map((each) => each.receiver))];
   const [first = ''] = data?.summary ?? [];
+  // With this verdict, the answer already has the first reason.
   const others = (data?.receiver?.reasons ?? [])
-    .filter((reason) => !first.includes(reason))
+    .slice(data?.verdict === 'not-reached' ? 1 : 0)
     .map((reason) => `Also: ${reason}.`);
   return (
     <div className="why-not">

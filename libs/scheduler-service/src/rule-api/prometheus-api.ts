@@ -294,6 +294,8 @@ export function readRuleGroup(
   written: JsonValue,
   source: LoadedSource,
   { settings, warnings: ofRequest }: RuleApiDeps,
+  /** The position of the rule that was sent, if the request has no group. Errors name its fields without a prefix. */
+  position?: number,
 ): RuleGroup {
   const { groups, errors, warnings } = decodeEditedGroup({ namespace, group: written }, source, settings);
   const [group] = groups;
@@ -310,7 +312,11 @@ export function readRuleGroup(
   }
   // In a file, a group of an unsupported type is only a warning.
   const reasons = errors.length > 0 ? errors : warnings;
-  throw AppError.invalid(reasons.map(({ message, path }) => `${path}: ${message}`).join('\n'));
+  const sent = position === undefined ? 'groups[0]' : `groups[0].rules[${position}]`;
+  const lines = reasons.map(({ message, path }) =>
+    path === sent ? message : `${path.replace(`${sent}.`, '')}: ${message}`,
+  );
+  throw AppError.invalid(lines.join('\n'));
 }
 
 export function defaultSource({ ruleSet }: RuleApiDeps): LoadedSource {

@@ -389,7 +389,7 @@ rules:
       );
       expect([answer.status, answer.json['error']]).toEqual([
         400,
-        "groups[0].rules[0]: field 'expr' must be set in rule",
+        "rules[0]: field 'expr' must be set in rule",
       ]);
       expect((await replica.ask('GET', root, {}, MIMIRTOOL)).text).toBe('{}\n');
     });

@@ -97,7 +97,7 @@ function grafanaTrial(body: DocNode, deps: RuleApiDeps): LoadedGroup {
 
 function prometheusTrial(body: DocNode, deps: RuleApiDeps): LoadedGroup {
   const source = defaultSource(deps);
-  const group = readRuleGroup('test', { name: 'test', rules: [ruleFileJson(body)] }, source, deps);
+  const group = readRuleGroup('test', { name: 'test', rules: [ruleFileJson(body)] }, source, deps, 0);
   const rules = group.rules.map((rule) => (rule.kind === 'alerting' ? { ...rule, forMs: 0 } : rule));
   return { kind: 'prometheus', group: { ...group, rules }, source };
 }

@@ -65,14 +65,14 @@ export class EvaluationLog {
       },
     });
     let error = '';
-    let isTimedOut = false;
+    let knownCause: RuleStatus['cause'];
     let samples = 0;
     try {
       samples = await work(span);
     } catch (cause) {
       if (cause instanceof InvariantError) throw cause;
       error = messageOf(cause);
-      isTimedOut = cause instanceof AppError && cause.code === 'deadline';
+      if (cause instanceof AppError) knownCause = causeOf(cause);
     }
     span.set({ 'tocsin.rule.samples': samples });
     span.end(error === '' ? undefined : error);
@@ -88,7 +88,7 @@ export class EvaluationLog {
       lastError: error,
       evaluationSeconds: seconds,
       lastEvaluation: begun,
-      ...(isTimedOut && { isTimedOut }),
+      ...(knownCause && { cause: knownCause }),
     };
     return samples;
   }
@@ -141,4 +141,10 @@ export class EvaluationLog {
     const { group, rule } = this.facts;
     this.#deps.emit({ type: 'rule-evaluation-failed', rule, group, error }, span.traceparent);
   }
+}
+
+function causeOf({ code, facts }: AppError): RuleStatus['cause'] {
+  if (code === 'deadline') return 'timeout';
+  if (facts['refusedWith'] !== undefined) return 'login-refused';
+  return facts['isSourceMissing'] === true ? 'no-source' : undefined;
 }

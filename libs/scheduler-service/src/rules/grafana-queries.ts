@@ -62,7 +62,9 @@ async function answer(
   const { dataSourceUid, refId } = query;
   const source = sources.get(dataSourceUid);
   if (source === undefined) {
-    const error = AppError.invalid(`no data source has the uid ${JSON.stringify(dataSourceUid)}`);
+    const error = AppError.invalid(`no data source has the uid ${JSON.stringify(dataSourceUid)}`, {
+      isSourceMissing: true,
+    });
     return failureOf(refId, dataSourceUid, error);
   }
   try {

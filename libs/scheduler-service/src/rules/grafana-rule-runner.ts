@@ -247,7 +247,9 @@ export class GrafanaRuleRunner implements RuleRunner {
       span.traceparent,
     );
     if (failure !== undefined)
-      throw new AppError(failure.error.code, `${failure.refId}: ${failure.error.message}`);
+      throw new AppError(failure.error.code, `${failure.refId}: ${failure.error.message}`, {
+        facts: failure.error.facts,
+      });
     return found.length;
   }
 

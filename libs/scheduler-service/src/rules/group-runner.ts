@@ -235,7 +235,7 @@ export class GroupRunner {
           if (this.#isStopped) return;
           const count = await runner.evaluate(slot);
           samples += count;
-          if (runner.status.isTimedOut !== true) this.#answeredAt.set(runner, slot);
+          if (runner.status.cause !== 'timeout') this.#answeredAt.set(runner, slot);
         }
       };
       await Promise.all(Array.from({ length: Math.min(stage.length, concurrency) }, work));

@@ -117,8 +117,8 @@ export interface RuleStatus {
   readonly health: RuleHealth;
   /** '' if the last evaluation succeeded. */
   readonly lastError: string;
-  /** The last evaluation failed because a query took too long. */
-  readonly isTimedOut?: true;
+  /** Why the last evaluation failed, if that is known. */
+  readonly cause?: 'timeout' | 'login-refused' | 'no-source' | undefined;
   readonly evaluationSeconds: number;
   /** Start of the last evaluation; undefined before the first. */
   readonly lastEvaluation: WallMs | undefined;

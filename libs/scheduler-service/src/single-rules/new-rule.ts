@@ -37,7 +37,7 @@ export async function newRuleFacts(call: ApiCall, deps: RuleApiDeps): Promise<Ne
 export async function newRuleChart(call: ApiCall, rangeMs: number, deps: RuleApiDeps): Promise<RuleChart> {
   const source = defaultSource(deps);
   requireOwnSources([source], call.request, deps.settings.tenant);
-  const group = readRuleGroup('test', { name: 'test', rules: [ruleFileJson(call.body())] }, source, deps);
+  const group = readRuleGroup('test', { name: 'test', rules: [ruleFileJson(call.body())] }, source, deps, 0);
   const [rule] = group.rules;
   if (rule === undefined) throw AppError.invalid('body: expected a rule');
   const loaded = { kind: 'prometheus', group, source: await withSamples(source, rule.expr, deps) } as const;

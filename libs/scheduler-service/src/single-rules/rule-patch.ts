@@ -83,7 +83,12 @@ function patchedGrafanaRule(definition: EditedRule, steps: Steps, fields: RulePa
     { format: 'file', folderUid: before.folderUid },
     'rule',
   );
-  errors.throwIfAny();
+  // Lines and columns would be those of a document that the caller has never seen.
+  if (errors.list.length > 0)
+    throw AppError.invalid(
+      errors.list.map(({ message, path }) => (path === '' ? message : `${path}: ${message}`)).join('\n'),
+      { errors: errors.list },
+    );
   return { ...definition, rule: rule ?? before };
 }
 
@@ -104,7 +109,7 @@ export function loadChanged(
 ): LoadedRule & { readonly id: string } {
   const { loaded, position, rule, shown } = found;
   if (changed.kind === 'grafana') return { id: idOf(shown), rule: changed.rule, loaded };
-  const group = readRuleGroup(changed.namespace, changed.group, defaultSource(deps), deps);
+  const group = readRuleGroup(changed.namespace, changed.group, defaultSource(deps), deps, position);
   return { id: ruleKeysOf(group)[position] ?? '', rule: group.rules[position] ?? rule, loaded };
 }
 

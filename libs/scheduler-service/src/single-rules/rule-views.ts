@@ -45,7 +45,7 @@ function healthOf({ clock, groups, outages }: RuleApiDeps): NonNullable<RuleSumm
 }
 
 function summaryOf(shown: ShownRule, group: ShownGroup, deps: RuleApiDeps): RuleSummary {
-  const { evaluationSeconds, lastError, lastEvaluation } = shown.status;
+  const { cause = null, evaluationSeconds, lastError, lastEvaluation } = shown.status;
   return {
     id: idOf(shown),
     name: shown.rule.name,
@@ -54,6 +54,7 @@ function summaryOf(shown: ShownRule, group: ShownGroup, deps: RuleApiDeps): Rule
     isRecording: !isAlerting(shown.rule),
     state: stateOf(shown),
     error: lastError,
+    cause,
     instances: [...shown.alerts()].length,
     intervalMs: group.intervalMs,
     lastEvaluation: lastEvaluation === undefined ? null : iso(lastEvaluation),

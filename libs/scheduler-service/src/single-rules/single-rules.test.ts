@@ -71,8 +71,8 @@ async function call<T>(
     body: encodeUtf8(JSON.stringify(body)),
     ...more,
   });
-  const json = JSON.parse(answer.body as string) as T & { readonly detail?: string };
-  if (answer.status >= 400) throw new Error(`${answer.status} ${json.detail}`);
+  const json = JSON.parse(answer.body as string) as T & { readonly detail?: string; readonly error?: string };
+  if (answer.status >= 400) throw new Error(`${answer.status} ${json.detail ?? json.error}`);
   return json;
 }
 const summaryOf = async (name: string): Promise<RuleSummary | undefined> =>
@@ -105,6 +105,29 @@ it('reports its last evaluation with the failing rules, and alerts that no alert
   alertmanager.mode = 'hangs';
   await world.time.pass(3 * MINUTE);
   expect((await read()).health?.isCutOff).toBe(true);
+});
+
+it.each([
+  ['login-refused', () => Promise.resolve({ status: 401, body: 'who?' })],
+  ['timeout', () => new Promise<never>(() => undefined)],
+  [null, () => Promise.resolve({ status: 400, body: 'bad query' })],
+])('names the cause %s of a failing rule', async (cause, answer) => {
+  world.sources.overrides.set(`${SOURCE_URL}/api/v1/query`, answer);
+  await world.time.pass(10 * MINUTE);
+  for (const name of ['Hot', 'Busy'])
+    expect(await summaryOf(name)).toMatchObject({ state: 'failing', cause });
+});
+
+it('names a wrong field by its path in the request', async () => {
+  const wrong = { for: 'soon' };
+  await expect(call('PATCH', await pathOf('Hot'), wrong)).rejects.toThrow(/^400 for: /);
+  await expect(call('PATCH', await pathOf('Busy'), wrong)).rejects.toThrow(/^400 rule "Busy"\.for: /);
+  await expect(call('POST', '/api/v1/rule/test/prometheus', { ...hot, ...wrong })).rejects.toThrow(
+    /^400 for: /,
+  );
+  await expect(call('POST', GROUPS, { name: 'load', rules: [other, { ...hot, ...wrong }] })).rejects.toThrow(
+    /^400 rules\[1\]\.for: /,
+  );
 });
 
 it('keeps a query with the refId "constructor" in an edit of something else', async () => {

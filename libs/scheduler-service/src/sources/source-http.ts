@@ -239,7 +239,9 @@ export class SourceHttp {
       const { status } = answer;
       if (status !== 401 && status !== 403) return { status, text: decodeUtf8(answer.body) };
       const reason = `HTTP ${status}: ${textOf(answer).trim().slice(0, REASON_LENGTH)}`;
-      throw new AppError('unavailable', `${this.what}: ${reason} (check its credentials and headers)`);
+      throw new AppError('unavailable', `${this.what}: ${reason} (check its credentials and headers)`, {
+        facts: { refusedWith: status },
+      });
     } catch (cause) {
       if (!(cause instanceof AppError) || cause.message.startsWith(this.what)) throw cause;
       const advice =

@@ -1,7 +1,7 @@
 /** Queries InfluxDB with InfluxQL or Flux. */
 import type { GrafanaQuery, Value } from '@tocsin/evaluation';
 import { formEscape } from '@tocsin/http-client';
-import { messageOf } from '@tocsin/kernel';
+import { AppError } from '@tocsin/kernel';
 import { encodeUtf8 } from '@tocsin/wire';
 import type { DataSource, QueryOptions } from '../data-source.ts';
 import { grafanaRulesOnly } from '../grafana-only.ts';
@@ -84,7 +84,7 @@ export const influxdb: SourceType = sourceType({
         const { text } = await http.send({ method: 'GET', path: '/query', fields }, options);
         return text.includes('"admin"') ? ['administrator, or authentication is off'] : [];
       } catch (error) {
-        if (messageOf(error).includes('HTTP 403')) return [];
+        if (error instanceof AppError && error.facts['refusedWith'] === 403) return [];
         throw error;
       }
     };
