@@ -117,13 +117,7 @@ it.skipIf(!hasPostgres())(
     const secret = `--cluster.secret-file=${stage.file('secret', Buffer.alloc(32, 'test').toString('base64'))}`;
     const [plan] = await planCluster(
       ['tocsin'],
-      [
-        '--config.owner=api',
-        `--database.url=${database.url}`,
-        '--security.secret-key=phrase',
-        '--web.test-given-receivers',
-        secret,
-      ],
+      ['--config.owner=api', `--database.url=${database.url}`, '--security.secret-key=phrase', secret],
     );
     if (plan === undefined) throw new Error('expected one plan');
     const config = webhookConfig(sink.url);

@@ -56,7 +56,7 @@ it('a scheduler on a network address accepts changes and tests of rules only wit
 it('an alertmanager on a network address accepts alerts from anyone, but sends test messages only with a login', async (context) => {
   const stage = stageOfTest(context);
   const [closed, open] = await Promise.all([
-    start(stage, 'alertmanager', ['--web.test-given-receivers']),
+    start(stage, 'alertmanager', ['--config.owner=api']),
     start(stage, 'alertmanager', ['--web.enable-admin-api']),
   ]);
   const test = { receiver: 'a' };

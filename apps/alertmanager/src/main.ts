@@ -236,7 +236,6 @@ async function main(): Promise<void> {
         alertsPerAlertname: values.alertsPerAlertname,
         trustedTenants: values.tenantsTrusted,
         isSmtpForTenants: values.tenantsAllowSmtp,
-        isTestingGivenReceivers: values.testGivenReceivers,
         isAdminApiEnabled: values.enableAdminApi,
         allowedHosts: values.allowedHosts,
         metricFeatures: metricFeaturesOf(values),

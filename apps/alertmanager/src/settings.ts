@@ -198,12 +198,6 @@ const own = {
     default: [],
     doc: 'A further name under which callers without a login may read secrets of the routing and make changes in a browser, like alerts.example.org or *.svc.cluster.local. Repeatable. IP addresses, names without a dot and the host of --web.external-url always work. This keeps out web pages that point their own name to this server (DNS rebinding). The API of Prometheus Alertmanager, health checks and /metrics work under any name.',
   },
-  testGivenReceivers: {
-    type: 'bool',
-    flag: 'web.test-given-receivers',
-    default: false,
-    doc: 'Allow test messages to receivers that are defined in the request, so that editors can test settings before they are saved. Anyone who can use the API can then make this machine send requests to any address, so require a login (--web.config.file).',
-  },
   alertsRelabelConfigFile: {
     type: 'string',
     flag: 'alerts.relabel-config-file',

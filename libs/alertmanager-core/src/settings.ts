@@ -53,8 +53,6 @@ export interface AlertmanagerSettings {
   readonly isSmtpForTenants?: boolean;
   /** For tests. By default, the notification log of a tenant takes a million entries from its peers. */
   readonly nflogEntriesMax?: number;
-  /** `--web.test-given-receivers`. If absent, only receivers of the configuration can be tested. */
-  readonly isTestingGivenReceivers?: boolean;
   /** `--web.enable-admin-api`: allows clients without a login to use these APIs over the network. */
   readonly isAdminApiEnabled?: boolean;
   /** `--web.allowed-host`: further names under which clients without a login may read secrets. */

@@ -71,7 +71,7 @@ export function featuresOf({ errors, given, life, parts, watches }: Deps): reado
     escalation({ acksOf: ackStates.of, deadLettersOf }),
     flapDamping({ deadLettersOf }),
     deadLetters,
-    receiverChecks,
+    receiverChecks((tenant) => given.routing?.isApiOwned(tenant) === true),
     clusterCheck(attempts, cell?.cells),
     routing({ ...given, timers: errors.timersOf('routing') }, life),
     recorder(partsOf('recorder'), given.recorder, life),

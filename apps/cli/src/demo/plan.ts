@@ -160,7 +160,7 @@ function alertmanagerProcess(options: DemoOptions, index: number, port: PortOf):
       `--cluster.peer-name=${name}`,
       ...peers.map((peer) => `--cluster.peer=${HOST}:${peer}`),
       ...Array.from({ length: RECEIVERS }, (_, each) => `--receivers.address=${HOST}:${port(9098, each)}`),
-      ...(options.isEditable ? ['--config.owner=api', withEdits(options), '--web.test-given-receivers'] : []),
+      ...(options.isEditable ? ['--config.owner=api', withEdits(options)] : []),
     ],
     env: {
       ...databaseOf(options),

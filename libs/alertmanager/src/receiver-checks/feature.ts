@@ -7,12 +7,14 @@ import { handle } from '../http/handle.ts';
 import { mediaTypeOf } from '../http/negotiation.ts';
 import { refusedCaller } from '../http/route.ts';
 import { startCanaries } from './canaries.ts';
-import { sendTests, testAsGrafana } from './receiver-tests-api.ts';
+import { sendTests, testAsGrafana, type TestDeps } from './receiver-tests-api.ts';
 import { previewTemplate } from './template-preview.ts';
 import { startWatchdogs } from './watchdogs.ts';
 
-export const receiverChecks: Feature = {
-  name: 'receiver-checks',
+const NAME = 'receiver-checks';
+
+export const receiverChecks = (isApiOwned: TestDeps['isApiOwned']): Feature => ({
+  name: NAME,
   settings: ['canary', 'watchdogs'],
   start(tenant) {
     const absentSince = new Map<string, WallMs>();
@@ -21,8 +23,8 @@ export const receiverChecks: Feature = {
         configured: ({ configuration }) => {
           const { alerts, log, parts, running } = tenant;
           const { notifier, stop } = running;
-          const timers = parts.featureErrors.timersOf(receiverChecks.name);
-          const onError = (error: unknown): void => parts.featureErrors.add(receiverChecks.name, error);
+          const timers = parts.featureErrors.timersOf(NAME);
+          const onError = (error: unknown): void => parts.featureErrors.add(NAME, error);
           running.whenReady(() => {
             startCanaries({ ...parts, timers, onError, log, notifier, stop }, configuration);
             startWatchdogs({ ...parts, timers, alerts, stop }, configuration.watchdogs ?? [], absentSince);
@@ -32,7 +34,7 @@ export const receiverChecks: Feature = {
     };
   },
   routes: (deps) => [
-    handle(testReceivers, (call) => sendTests(deps, call)),
+    handle(testReceivers, (call) => sendTests({ ...deps, isApiOwned }, call)),
     handle(renderTemplate, (call) =>
       deps.turns.take(call.request, () => Promise.resolve(previewTemplate(call))),
     ),
@@ -49,8 +51,8 @@ export const receiverChecks: Feature = {
         if (refusal !== undefined) return refusal;
         if (mediaTypeOf(request) !== 'application/json')
           return malformed(415, 415, 'expected application/json');
-        return testAsGrafana(deps, deps.tenantOf(request), request);
+        return testAsGrafana({ ...deps, isApiOwned }, deps.tenantOf(request), request);
       },
     },
   ],
-};
+});

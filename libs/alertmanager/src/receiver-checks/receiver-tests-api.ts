@@ -1,7 +1,7 @@
 /**
  * Sends test messages: `POST /api/v2/tocsin/receivers/test` for a configured receiver or for settings in the request,
  * and the same request as Grafana sends it. Settings in a request can make this machine connect to any address. So
- * they need `--web.test-given-receivers`, and no files or environment variables of this machine are read for them.
+ * they are only accepted where an editor could also save them, and no files or environment variables are read for them.
  */
 import type { IntegrationConfig, ReceiverConfig } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
@@ -14,7 +14,7 @@ import {
   type HttpRequest,
   type HttpResponse,
 } from '@tocsin/kernel';
-import { instantOf, iso, type LabelPair } from '@tocsin/model';
+import { instantOf, iso, type LabelPair, type Tenant } from '@tocsin/model';
 import { documentOf, isRecord } from '@tocsin/settings';
 import { bodyText } from '@tocsin/wire';
 import { Malformed, ok } from '../http/answer.ts';
@@ -29,10 +29,14 @@ import { sendOnDemand, type OnDemandOutcome } from './send-aside.ts';
 /** Maximum number of messages per request. */
 const MESSAGES_MAX = 20;
 
+export interface TestDeps extends HttpApiDeps {
+  readonly isApiOwned: (tenant: Tenant) => boolean;
+}
+
 type Body = Readonly<Record<string, unknown>>;
 
 export async function sendTests(
-  deps: HttpApiDeps,
+  deps: TestDeps,
   { input: { body }, request, tenant }: Call<typeof testReceivers>,
 ): Promise<Output<typeof testReceivers>> {
   const receivers =
@@ -44,7 +48,7 @@ export async function sendTests(
 
 /** Grafana's answer and statuses (docs/spec/alertmanager.md 10.2). */
 export async function testAsGrafana(
-  deps: HttpApiDeps,
+  deps: TestDeps,
   tenant: TenantAlertmanager,
   request: HttpRequest,
 ): Promise<HttpResponse> {
@@ -108,15 +112,15 @@ function chosen({ configuration }: TenantAlertmanager, body: Body): ReceiverConf
 }
 
 async function givenReceivers(
-  deps: HttpApiDeps,
+  deps: TestDeps,
   { request, tenant: { tenant } }: Pick<Call<typeof testReceivers>, 'request' | 'tenant'>,
   { receivers, global }: Body,
 ): Promise<readonly ReceiverConfig[]> {
   const { parts, judgeConfiguration } = deps;
-  if (parts.settings.isTestingGivenReceivers !== true) {
+  if (!deps.isApiOwned(tenant)) {
     throw new AppError(
       'precondition',
-      'only receivers of the configuration are tested; --web.test-given-receivers allows others',
+      'a file owns the routing, so only its receivers can be tested; other settings need --config.owner=api or --tenants.api-owned',
     );
   }
   if (!Array.isArray(receivers)) throw new Malformed(422, 601, 'receivers in body must be of type array');

@@ -1,15 +1,22 @@
+import { RuleTable } from '@tocsin/kernel';
 import { annWith, grantOf } from '@tocsin/kernel/testing';
+import { readYaml, secretBox } from '@tocsin/runtime';
 import { encodeUtf8 } from '@tocsin/wire';
 import { describe, expect, it } from 'vitest';
-import { TestAlertmanager, type TestAlertmanagerOptions } from '../testing/test-alertmanager.ts';
+import { TestAlertmanager } from '../testing/test-alertmanager.ts';
 import { callersOf, configurationOf } from '../testing/index.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 const PATH = '/api/v2/tocsin/receivers/test';
 
-async function started(isTestingGivenReceivers = false): Promise<TestAlertmanager> {
-  const settings: TestAlertmanagerOptions['settings'] = { isTestingGivenReceivers };
-  const alertmanager = new TestAlertmanager({ turn, configuration: configurationOf(), settings });
+async function started(isApiOwned = false): Promise<TestAlertmanager> {
+  const routing = { store: new RuleTable(), box: secretBox('phrase'), isApiOwned: () => isApiOwned };
+  const alertmanager = new TestAlertmanager({
+    turn,
+    configuration: configurationOf(),
+    readDocument: readYaml,
+    routing,
+  });
   await alertmanager.start();
   return alertmanager;
 }
@@ -70,11 +77,11 @@ describe('a test of a receiver', () => {
 
   const given = (settings: object): object => ({ receivers: [{ name: 'new', webhook_configs: [settings] }] });
 
-  it('accepts settings in the request only if that is allowed', async () => {
+  it('accepts settings in the request only where the API owns the routing', async () => {
     const refused = await (await started()).request('POST', PATH, given({ url: 'http://x/' }));
     expect(refused).toMatchObject({
       status: 400,
-      body: { detail: expect.stringContaining('--web.test-given-receivers') as string },
+      body: { detail: expect.stringContaining('a file owns the routing') as string },
     });
     const allowed = await (await started(true)).request('POST', PATH, given({ url: 'http://x/' }));
     expect(allowed.body).toMatchObject({

@@ -74,7 +74,6 @@ export function editorRoutes(deps: RoutingDeps): readonly V2Route[] {
         settings: maskedSettings(point, { areUrlsShown: false }),
         version: deps.routing?.versionOf(point) ?? '',
       })),
-      canTestUnsaved: deps.parts.settings.isTestingGivenReceivers === true,
       receivers: receiversOf(tenant.configuration, rendered, new Set(points.map(({ uid }) => uid))),
     };
   }

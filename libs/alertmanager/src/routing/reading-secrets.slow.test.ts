@@ -57,7 +57,6 @@ async function start(): Promise<void> {
     readDocument: readYaml,
     environment: (name) => (name === 'USER' ? 'ann' : 'hunter-variable'),
     routing: { ...storage, isApiOwned: () => true },
-    settings: { isTestingGivenReceivers: true },
   });
   await alertmanager.start();
   await alertmanager.run(SECOND);

@@ -34,7 +34,7 @@ async function started(settings: TestAlertmanagerOptions['settings'] = {}): Prom
     environment: () => 's3cret',
     readSecret: () => Promise.resolve('hunter2'),
     isBlockedForTenants: (host) => Promise.resolve(host.endsWith('.internal')),
-    settings: { isTestingGivenReceivers: true, ...settings },
+    settings,
   });
   await alertmanager.start();
   await alertmanager.run(SECOND);

@@ -30,7 +30,7 @@ export const testReceivers = {
     receivers: v.optional(
       described(
         configurationPart(v.array(v.unknown())),
-        'As in a configuration file. Needs --web.test-given-receivers.',
+        'As in a configuration file. Only where the API owns the routing.',
       ),
     ),
     global: v.optional(

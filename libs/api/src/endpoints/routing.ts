@@ -54,7 +54,6 @@ export const getRouting = {
     refusal: described(v.nullable(text), 'Why the API cannot save a change, or null if it can.'),
     parts: v.array(part),
     contactPoints: v.array(contactPoint),
-    canTestUnsaved: described(flag, 'Whether `--web.test-given-receivers` is set.'),
     receivers: described(v.array(receiver), 'All receivers of the running configuration.'),
   }),
 } satisfies Endpoint;

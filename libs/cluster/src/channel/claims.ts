@@ -118,7 +118,7 @@ export class Claims {
           continue;
         }
       }
-      // No answer counts as consent.
+      // A replica that does not answer counts as consenting.
       this.onAnswer(name, 0, question.id, false);
     }
   }

@@ -199,26 +199,19 @@ export function PointForm({ close, first, routing, types }: Props): ReactElement
         )}
         <Button onClick={close}>Cancel</Button>
       </div>
-      {!test.isPossible && (
-        <small className="dim">
-          A test needs saved settings
-          {!routing.canTestUnsaved && ', unless the alertmanagers have --web.test-given-receivers'}.
-        </small>
-      )}
+      {!test.isPossible && <small className="dim">A test needs saved settings.</small>}
     </Form>
   );
 }
 
 /** A test of unsaved settings has neither the saved secrets nor the mail server of the configuration. */
-function useTest({ canTestUnsaved, receivers }: ShownRouting, point: Point, isDirty: boolean) {
+function useTest({ receivers }: ShownRouting, point: Point, isDirty: boolean) {
   const name = point.name.trim() || 'The contact point';
   const saved = receivers
     .find((each) => each.name === name)
     ?.integrations.find(({ uid }) => uid === point.uid);
   const body = isDirty
-    ? canTestUnsaved &&
-      !hasMasks(point) &&
-      point.type !== 'email' && { receivers: [receiverOf({ ...point, name })] }
+    ? !hasMasks(point) && point.type !== 'email' && { receivers: [receiverOf({ ...point, name })] }
     : saved !== undefined && { receiver: name, integration: saved.integration, index: saved.index };
   const test = useMutation({
     async mutationFn() {
