@@ -46,13 +46,13 @@ describe.each(['alertmanager', 'scheduler'] as const)('the %s', (app) => {
     },
   );
 
-  it.for(['tocsin.state', 'tocsin.journal'])(
+  it.for(['tocsin.state', 'tocsin.journal', 'rules.jsonl'])(
     'refuses a folder with the %s of an earlier build, and changes nothing',
     async (name, context) => {
       const stage = stageOfTest(context);
       const folder = join(stage.dir, 'data');
       mkdirSync(folder);
-      stage.file(`data/${name}`, 'tocsin\0\u0001rows');
+      stage.file(`data/${name}`, name === 'rules.jsonl' ? '{}\n' : 'tocsin\0\u0001rows');
       stage.file('data/silences', 'entries');
       const content = (): unknown =>
         readdirSync(folder).map((each) => [each, readFileSync(join(folder, each))]);

@@ -101,20 +101,23 @@ interface ReadContext {
   readonly collectors: RowCollectors;
 }
 
+/** Only earlier builds kept edited rules in this file. A scheduler may have written no other. */
+const EARLIER_RULES = 'rules.jsonl';
+
 /**
  * Rejects with AppError `precondition` if an earlier build has written the folder. Services call this before they
  * write anything to it. A folder of Prometheus Alertmanager has none of these files.
  */
 export async function refuseEarlierFolder(path: string): Promise<void> {
-  for (const name of ['tocsin.state', oldJournalName, journalName]) {
+  for (const name of ['tocsin.state', oldJournalName, journalName, EARLIER_RULES]) {
     // The store reports files that cannot be read, and with a database the service runs without them.
     const header = await nodeDisk
       .readPart(join(path, name), 0, recordFileHeader.length)
       .catch(() => undefined);
-    if (header?.equals(headerOfEarlierBuilds) === true)
+    if (header !== undefined && (name === EARLIER_RULES || header.equals(headerOfEarlierBuilds)))
       throw new AppError(
         'precondition',
-        `the folder ${path} was written by an earlier build of Tocsin (${name} has version 1), and this build cannot use it. ` +
+        `the folder ${path} was written by an earlier build of Tocsin (see its file ${name}), and this build cannot use it. ` +
           'Nothing in it was changed. Set --storage.path to an empty folder; you may copy the files silences and nflog into it',
       );
   }
