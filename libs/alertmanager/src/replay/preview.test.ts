@@ -154,6 +154,18 @@ describe('preview', () => {
     expect(linesOf(await ask(`&at=${endsAt}&for=1h`))).toEqual(['team 10s silence']);
   });
 
+  it('says that later nights of a recurring silence are left out', async () => {
+    const { alertmanager, ask } = await started();
+    const nightly = {
+      schedule: { from: '22:00', to: '06:00', timeZone: 'UTC' },
+      createdBy: 'ann',
+      comment: 'backup',
+    };
+    await alertmanager.request('POST', `${OWN}/silences/recurring`, { ...nightly, matchers: 'team=db' });
+    expect((await ask('&for=1m')).assumes.join()).not.toContain('Recurring');
+    expect((await ask('&for=25h')).assumes).toContain('Recurring silences only count for the next 24 hours.');
+  });
+
   it('names silences and inhibiting alerts only to callers who may see them', async () => {
     const { alertmanager, ask, get, silence } = await started(
       configurationOf({ more: { inhibit_rules: inhibitRules } }),

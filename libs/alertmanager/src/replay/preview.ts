@@ -168,11 +168,16 @@ export async function preview(
         ? 'Nobody acknowledges it.'
         : `It stays acknowledged until ${iso(acknowledgedUntil)}, and nobody acknowledges it again.`,
       'Alerts that inhibit it now keep firing.',
+      ...(lacksOccurrences(question) ? ['Recurring silences only count for the next 24 hours.'] : []),
       'Every notification is delivered at once.',
     ],
     warnings: [...warnings],
   };
 }
+
+/** The occurrences of a recurring silence are created one day ahead. */
+const lacksOccurrences = ({ tenant, until }: Question): boolean =>
+  until > tenant.parts.clock.wall() + DAY_MS && managedSilencesOf(tenant).recurring().length > 0;
 
 /** Preparing thousands of other receivers would take longer than the replay. */
 function withReceiversOf(
