@@ -220,14 +220,11 @@ describe('the identity that the console passes on', () => {
     expect(await server.ask(signed(server, ann))).toMatch(/^200/);
   });
 
-  it('works between an older and a newer service, in both directions', async () => {
+  it('refuses a signature that is not bound to one request', async () => {
     const server = await start({ secret });
-    const older = new Signer(readSecrets(secret));
     const caller = { address: '10.9.9.9', identity: annWith(grantOf('viewer')) };
-    const header = `signed ${older.sign('forward GET /', caller, Date.now() + 300_000)}`;
-    expect(await server.ask({ [IDENTITY_HEADER]: header })).toBe('200 oidc ann');
-    const [, newer = ''] = signed(server, caller.identity)[IDENTITY_HEADER]?.split(' ') ?? [];
-    expect(older.verify('forward GET /', newer, Date.now())).toMatchObject(caller);
+    const unbound = new Signer(readSecrets(secret)).sign('forward GET /', caller, Date.now() + 300_000);
+    expect(await server.ask({ [IDENTITY_HEADER]: `signed ${unbound}` })).toMatch(/^401 /);
   });
 
   it('stays valid for an event stream that lasts longer than its signature', async () => {

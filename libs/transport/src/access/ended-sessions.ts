@@ -113,7 +113,6 @@ export class EndedSessions {
       body: Buffer.from(signed),
       identity: { name: 'console', method: 'password', groups: [] },
     };
-    // An older backend answers with 404.
     await askBackends?.(request, ({ body }) => {
       if (typeof body === 'string' || body instanceof Uint8Array) this.#take(body);
     });

@@ -3,9 +3,6 @@
  * query, tenant and body, and only at the backend for which it was signed. A backend does not know the name of its
  * cluster, and replicas of two clusters may have equal names, so each process reports a random ID instead.
  *
- * These limits are part of the signed value. An older backend ignores them, an older proxy sends none, and nobody else
- * can remove them.
- *
  * The proxy always sends it, because a backend on the same machine would otherwise take every caller for a local
  * program. Its first word says what happens if the backend cannot check the signature. After `anonymous` the caller
  * just counts as anonymous, so a cluster without a login needs neither equal secrets nor equal clocks. After `signed`
@@ -40,11 +37,12 @@ export interface Call extends Head, Pick<HttpRequest, 'body'> {
 interface Binding extends Pick<Call, 'processIds'> {
   readonly head: string;
   readonly body: string;
-  /** A process accepts each value only once. An older proxy sends none. */
-  readonly nonce?: string;
+  /** A process accepts each value only once. */
+  readonly nonce: string;
 }
 
 export interface ForwardedCaller extends Caller {
+  /** Absent if the request came without a valid signature. */
   readonly binding?: Binding | undefined;
 }
 
@@ -128,9 +126,10 @@ export function verifyCaller(
 ): ForwardedCaller {
   const [kind, signed = ''] = header.split(' ');
   const caller = signer?.verify<ForwardedCaller>(purposeOf(head), signed, now);
-  if (caller?.binding !== undefined && caller.binding.head !== hashOfHead(head))
-    throw new AppError('unauthenticated', OTHER_REQUEST);
-  if (caller !== undefined) return { ...caller, identity: compiled(caller.identity) };
+  if (caller !== undefined) {
+    if (caller.binding?.head !== hashOfHead(head)) throw new AppError('unauthenticated', OTHER_REQUEST);
+    return { ...caller, identity: compiled(caller.identity) };
+  }
   if (kind === 'anonymous') return { address: '', identity: { ...unnamed('anonymous'), isUnverified: true } };
   throw new AppError(
     'unauthenticated',
