@@ -11,6 +11,7 @@ import { citationFindings, dependencyPageFindings, linkFindings, traceFindings }
 import { packagesOf, readHouse, rootDir, type Finding, type House } from './house.ts';
 import { dependencyFindings, layerFindings } from './layers.ts';
 import { purityFindings } from './purity.ts';
+import { sizeFindings } from './size.ts';
 
 const house = readHouse();
 const show = (findings: readonly Finding[]): readonly string[] =>
@@ -42,6 +43,7 @@ describe('this repository', () => {
     expect(show(purityFindings(house))).toEqual([]));
   it('hides each npm package in one lib that uses it', () =>
     expect(show(dependencyFindings(house))).toEqual([]));
+  it('keeps each library within its budget of lines', () => expect(show(sizeFindings(house))).toEqual([]));
   it('has no dead files', () => expect(show(deadFileFindings(house))).toEqual([]));
   it('exports only what another file imports', () => expect(show(deadExportFindings(house))).toEqual([]));
   it('has no test that shuts the others up', () => expect(show(focusedTestFindings(house))).toEqual([]));
@@ -231,6 +233,19 @@ describe('the rules find what is planted', () => {
   it('traces of one machine', () => {
     const text = ['see "/', 'home/ada/x" and /srv/ok and https://mirror.corp/x'].join('');
     expect(traceFindings(plant({ 'a.md': text }), ['mirror.corp'])).toHaveLength(2);
+  });
+
+  it.each([
+    [299, ['raise it']],
+    [300, []],
+    [500, []],
+    [501, ['lower it']],
+  ])('size: 300 lines of product with a budget of %i give %j', (budget, advice) => {
+    const paths = ['a.ts', 'a.css', 'b.tsx', 'a.test.ts', 'a.gen.ts', 'testing/a.ts'];
+    const files = Object.fromEntries(paths.map((path) => [`libs/runtime/src/${path}`, '\n'.repeat(100)]));
+    expect(sizeFindings(plant(files), { 'libs/runtime': budget }).map(({ what }) => what)).toEqual(
+      advice.map((text): unknown => expect.stringContaining(text)),
+    );
   });
 
   it('the page of dependencies: a missing row and a row too many', () => {
