@@ -36,7 +36,8 @@ class Cells {
       added.mode === 'unreachable'
         ? Promise.reject(new AppError('unavailable', 'connection refused'))
         : Promise.resolve(cell === '' ? undefined : { cell, table: this.table });
-    Object.assign(added.asLink, { describeCell });
+    const routing = { receivers: [], policies: [], timeIntervals: [], hasTenants: true };
+    Object.assign(added.asLink, { describeCell, listRouting: () => describeCell().then(() => routing) });
     this.world.alertmanagersChanged();
   }
 
