@@ -84,6 +84,8 @@ export async function allCommands(): Promise<Commands> {
 const aliases: ReadonlyMap<string, string> = new Map([
   ['alert', 'alert query'],
   ['silence', 'silence query'],
+  // Otherwise "list" would be the name of an alert, and the answer would be that there are no silences.
+  ['silence list', 'silence query'],
   ['silence recurring', 'silence recurring list'],
   ['cluster', 'cluster show'],
   ['ack', 'ack list'],
