@@ -89,7 +89,14 @@ async function inAlertmanager(format: Format, document: DocNode): Promise<Loaded
   };
   const loaded = await checkedConfiguration(written, { mode: 'fallback' }, seams);
   // These only repeat the document.
-  const copies = { rendered: '', provisioned: '', templateSet: '', problems: '', warnings: '', warningDetails: '' };
+  const copies = {
+    rendered: '',
+    provisioned: '',
+    templateSet: '',
+    problems: '',
+    warnings: '',
+    warningDetails: '',
+  };
   const timeIntervals = loaded.timeIntervals.map((each) => [each.name, TIMES.map((at) => each.contains(at))]);
   return {
     result: textOf({ ...loaded, ...copies, timeIntervals }),

@@ -41,7 +41,10 @@ function previewText(answer: Preview, clock: LocalClock): readonly string[] {
   };
   const receivers = answer.receivers.flatMap(({ isFallback, outcome, receiver, steps }) => [
     `Receiver ${receiver}${isFallback ? ' (fallback)' : ''}`,
-    ...steps.map((step) => {
+    ...steps.flatMap((step, index) => {
+      // Dozens of repeats would hide the receivers below them.
+      const isRepeat = (at: number): boolean => steps[at]?.reason === step.reason;
+      if (isRepeat(index - 1) && isRepeat(index + 1)) return isRepeat(index - 2) ? [] : '  ...';
       const what =
         step.kind === 'notification'
           ? `${step.integrations.join(', ')} ${step.isResolved ? 'notifies: resolved' : 'notifies'} (${step.reason})`

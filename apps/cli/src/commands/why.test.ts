@@ -235,4 +235,13 @@ describe('tocsin preview', () => {
     ]);
     expect(text).toContain('Assumptions:');
   });
+
+  it('prints only the first and the last of many repeats', async () => {
+    const { text } = await ran(['preview', '--url', 'http://a', 'alertname=Down'], {
+      'http://a': await started(),
+    });
+    expect(text).toMatch(
+      /first notification\)\n.*repeat interval elapsed\)\n {2}\.\.\.\n.*T\+23h.*elapsed\)\n\n/,
+    );
+  });
 });

@@ -30,7 +30,8 @@ async function started(configuration = configurationOf()) {
     );
   const ask = async (query = '', identity?: Identity): Promise<Preview> => {
     const { body, status } = await get(query, identity);
-    expect([status, body]).toMatchObject([200, { warnings: [] }]);
+    expect(status).toBe(200);
+    expect((body as Preview).warnings.filter((each) => !each.includes('fires already'))).toEqual([]);
     return body as Preview;
   };
   const silence = async (name: string, value: string, fromMs: number, toMs: number): Promise<void> => {
@@ -152,6 +153,13 @@ describe('preview', () => {
     expect(await alertmanager.request('POST', `${OWN}/silences`, silence)).toMatchObject({ status: 200 });
     const [{ endsAt }] = (await alertmanager.request('GET', '/api/v2/silences')).body as [{ endsAt: string }];
     expect(linesOf(await ask(`&at=${endsAt}&for=1h`))).toEqual(['team 10s silence']);
+  });
+
+  it('says that its times are not those of an alert that fires already', async () => {
+    const { alertmanager, ask } = await started();
+    expect((await ask('&for=1m')).warnings).toEqual([]);
+    await alertmanager.request('POST', '/api/v2/alerts', [{ labels }]);
+    expect((await ask('&for=1m')).warnings).toEqual([expect.stringContaining('fires already')]);
   });
 
   it('says that later nights of a recurring silence are left out', async () => {

@@ -40,6 +40,7 @@ import {
   instantOf,
   iso,
   isoOrNull,
+  isResolvedAt,
   LabelSet,
   LazyEvent,
   msOf,
@@ -74,6 +75,8 @@ const SILENCES_MAX = 100;
 const TEMPLATE_STEPS = 500_000;
 const RENDERED_RECEIVERS_MAX = 20;
 const NOT_BUILT = { text: '', problems: ['not built, because the messages before it need too much work'] };
+const FIRES_ALREADY =
+  'This alert fires already, and these times are for a new one. `tocsin why` says when its group is checked next.';
 /** These would add alerts of their own, such as `WatchdogMissing`, or only do regular work. */
 const LEFT_OUT = ['cluster-check', 'managed-silences', 'receiver-checks'];
 
@@ -171,7 +174,7 @@ export async function preview(
       ...(lacksOccurrences(question) ? ['Recurring silences only count for the next 24 hours.'] : []),
       'Every notification is delivered at once.',
     ],
-    warnings: [...warnings],
+    warnings: [...(held && !isResolvedAt(held, clock.wall()) ? [FIRES_ALREADY] : []), ...warnings],
   };
 }
 
