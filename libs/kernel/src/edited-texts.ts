@@ -79,7 +79,7 @@ export function requireOnlyReplica(what: string, hasPeers: boolean, { headers }:
   if (hasPeers || Number(headers[REPLICA_COUNT]) > 1)
     throw new AppError(
       'conflict',
-      `this replica is one of several and has no database, so the others would not get a change of the ${what}; start all of them with the same --database.url, or keep the ${what} in files`,
+      `this replica is one of several and has no database, so the others would not get a change of the ${what}; start all of them with the same --database.url. If the others are gone for good, restart this one without peers`,
     );
 }
 

@@ -287,7 +287,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
     isAcrossCells: true,
     isTransient: true,
     unless: ['two-clusters'],
-    fix: 'Give these replicas the same files (configuration, tenants, rules or table of cells) and the same database, and reload each. With --config.owner=api, all need this flag and the same key. If they are not meant to be one cluster, give each cluster its own --cluster.label, or its own prefix on Redis or NATS.',
+    fix: 'Give these replicas the same files (configuration, tenants, rules or table of cells) and the same database, and reload each. With --config.owner=api, all need this flag, a database and the same key; without a database, each keeps its own edits. If they are not meant to be one cluster, give each cluster its own --cluster.label, or its own prefix on Redis or NATS.',
     detect: ({ replicas, schedulers }) => [
       ...differing(hashesOf(replicas, 'configurationHash'), (hash) => `configuration ${hash}`),
       ...differingTenants(replicas),
