@@ -43,7 +43,7 @@ function previewText(answer: Preview, clock: LocalClock): readonly string[] {
     `Receiver ${receiver}${isFallback ? ' (fallback)' : ''}`,
     ...steps.flatMap((step, index) => {
       // Dozens of repeats would hide the receivers below them.
-      const isRepeat = (at: number): boolean => steps[at]?.reason === step.reason;
+      const isRepeat = (other: number): boolean => steps[other]?.reason === step.reason;
       if (isRepeat(index - 1) && isRepeat(index + 1)) return isRepeat(index - 2) ? [] : '  ...';
       const what =
         step.kind === 'notification'
