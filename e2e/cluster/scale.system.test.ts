@@ -116,7 +116,7 @@ class Deployment {
     };
     return [
       service,
-      `--${service === 'alertmanager' ? 'web' : 'http'}.listen-address=${ip}:${http}`,
+      `--web.listen-address=${ip}:${http}`,
       `--grpc.listen-address=${ip}:${grpc}`,
       `--cluster.secret-file=${dir}/secret`,
       ...own[service],
