@@ -239,3 +239,22 @@ it('a slow replica fetches no alerts that its sender is about to bring, and the 
     const held = [...(slow.tenant.alerts.alerts() ?? [])];
     expect(held.map((alert) => alert.labels.get('alertname'))).toContain(labels.alertname);
   }));
+
+it('a slow replica fetches an end without waiting for its senders, so that it does not notify the alert again', () =>
+  withUniverse({}, async (universe) => {
+    const slow = universe.alertmanagers[1];
+    if (slow === undefined) throw new Error('no replica');
+    await post(universe, 0);
+    await universe.world.run(20_000);
+    for (let round = 0; round < 5; round++) {
+      if (round === 2) await post(universe, 0, 0);
+      slow.pause();
+      await universe.world.run(1_400);
+      slow.resume();
+      await slow.post('/api/v2/alerts', [{ labels: { alertname: `Storm${round}` } }]);
+      await universe.world.run(600);
+    }
+    const firing = await slow.get('/api/v2/alerts', [], '');
+    expect(firing?.body).toContain('Storm4');
+    expect(firing?.body).not.toContain(labels.alertname);
+  }));

@@ -61,7 +61,8 @@ const SENDER_GRACE_MS = 500;
 /**
  * A replica that is short of CPU gets to the requests of its senders later than its peers do. It would read each
  * alert twice if it fetched copies meanwhile. So it waits while its senders bring changes, up to the limit, and
- * compares checksums only once in that time.
+ * compares checksums only once in that time. Ends do not wait: behind a load balancer no sender brings them, and after
+ * the "resolved" of a peer this replica would notify the alert again.
  */
 const INTAKE_GAP_MS = 10_000;
 const SENDER_GRACE_MAX_MS = 60_000;
@@ -131,6 +132,9 @@ interface Peer {
   fruitlessRounds: number;
   nextRound: number;
 }
+
+const endsIn = (tenants: readonly TenantRecords[]): readonly TenantRecords[] =>
+  tenants.map(({ records, tenant }) => ({ tenant, records: records.filter(({ isOver }) => isOver) }));
 
 export class AlertExchange {
   readonly requests: PeerRequests;
@@ -446,10 +450,16 @@ export class AlertExchange {
     if (isUrgent) this.#compareRecords(peer, tenants, at);
     else if (this.#waitingRecords + count <= WAITING_RECORDS_MAX) {
       this.#waitingRecords += count;
-      this.#afterSenderGrace(SENDER_GRACE_MS, 0, () => {
-        this.#waitingRecords -= count;
-        if (this.#peers.get(peer.name) === peer) this.#compareRecords(peer, tenants, at);
-      });
+      const compare = (some: readonly TenantRecords[]): void => {
+        if (this.#peers.get(peer.name) === peer) this.#compareRecords(peer, some, at);
+      };
+      this.#afterSenderGrace(
+        () => compare(endsIn(tenants)),
+        () => {
+          this.#waitingRecords -= count;
+          compare(tenants);
+        },
+      );
     }
     this.#ending.onAnswer(peer.name, answerTo);
     peer.questions.onAnswer(answerTo, answered);
@@ -460,12 +470,14 @@ export class AlertExchange {
     return Math.min(this.#lateAt, this.#changedAt) + INTAKE_GAP_MS - this.#deps.clock.mono();
   }
 
-  #afterSenderGrace(waitMs: number, waitedMs: number, run: () => void): void {
+  /** `onDelay` is called after the usual grace if `run` has to wait longer. */
+  #afterSenderGrace(onDelay: () => void, run: () => void, waitMs = SENDER_GRACE_MS, waitedMs = 0): void {
     this.#deps.timers.after(waitMs, () => {
       const leftMs = this.#behindSendersMs;
       const totalMs = waitedMs + waitMs;
-      if (leftMs <= 0 || totalMs >= SENDER_GRACE_MAX_MS) run();
-      else this.#afterSenderGrace(Math.min(leftMs, SENDER_GRACE_MAX_MS - totalMs), totalMs, run);
+      if (leftMs <= 0 || totalMs >= SENDER_GRACE_MAX_MS) return run();
+      if (waitedMs === 0) onDelay();
+      this.#afterSenderGrace(onDelay, run, Math.min(leftMs, SENDER_GRACE_MAX_MS - totalMs), totalMs);
     });
   }
 
