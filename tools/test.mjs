@@ -153,7 +153,7 @@ async function runNightly(minutes = '60') {
   const fuzzTime = `--seconds=${Number(minutes) * 10}`;
   ensurePrograms();
   await nx('bundles', ['bundle']);
-  await runVitest('the manual', ['--project=nightly']);
+  await runVitest('the manual and long outages', ['--project=nightly']);
   const properties = execFileSync('git', ['grep', '-lE', 'fast-check|EXAMPLES', '--', '*.test.ts'], {
     cwd: root,
   });

@@ -33,7 +33,7 @@ jobs:
         # The corpus of other people's files is not part of the repository.
         env: { CORPUS_DIR: none }
       - if: matrix.node == 24 && github.event_name != 'pull_request'
-        run: npm run deploy:verify -- kubernetes && npm run deploy:verify -- kubernetes-options
+        run: npm run deploy:verify -- kubernetes && npm run deploy:verify -- kubernetes-options && npm run deploy:verify -- kubernetes-cells
 
   # This job covers what the system tests cannot, because it needs a container engine.
   containers:

@@ -6,20 +6,16 @@ services:
     environment:
       TOCSIN_TENANTS_PATH: /etc/tocsin/tenants
       TOCSIN_CELL_NAME: cell-1
-      TOCSIN_CELL_INITIAL: cell-1,cell-2
-      TOCSIN_CELL_ADDRESS: dns:///alertmanager:9095
       TOCSIN_CLUSTER_PEER: alertmanager:9094
   cell-2:
     extends: { file: common.yml, service: alertmanager }
     environment:
       TOCSIN_TENANTS_PATH: /etc/tocsin/tenants
       TOCSIN_CELL_NAME: cell-2
-      TOCSIN_CELL_INITIAL: cell-1,cell-2
-      TOCSIN_CELL_ADDRESS: dns:///cell-2:9095
       TOCSIN_CLUSTER_PEER: cell-2:9094
       # The cells stay apart, even if a container gets the IP address that one of the other cell had.
       TOCSIN_CLUSTER_LABEL: cell-2
-  # The schedulers and the console service know all cells. Prometheus only knows the first, which forwards.
+  # The schedulers and the console service know all cells. Prometheus sends its alerts to the console service.
   scheduler:
     extends: { file: common.yml, service: scheduler }
     environment:
@@ -36,5 +32,7 @@ services:
   secret: { extends: { file: common.yml, service: secret } }
   sink: { extends: { file: common.yml, service: sink } }
   postgres: { extends: { file: common.yml, service: postgres } }
-  prometheus: { extends: { file: common.yml, service: prometheus } }
+  prometheus:
+    extends: { file: common.yml, service: prometheus }
+    command: [--config.file=/etc/tocsin/prometheus-cells.yml, --storage.tsdb.path=/prometheus]
 volumes: { secret: {} }

@@ -28,6 +28,24 @@ meet() {
   done
 }
 
+# The cell that starts first gets all tenants, and the other one takes its share after about 20 seconds. The alerts
+# below belong to the default tenant, so it is pinned to the cell that loses an alertmanager.
+spread() {
+  cells=$console/api/v2/tocsin/cells
+  tries=90
+  until [ "$(curl -fsS "$cells" | grep -o '"cell":"cell-[12]","epoch"' | sort -u | wc -l)" -eq 2 ]; do
+    tries=$((tries - 1))
+    [ $tries -gt 0 ] || fail 'the tenants are not spread over both cells'
+    sleep 1
+  done
+  until curl -fsS -H 'Content-Type: application/json' -d '{"tenant":"","to":"cell-1"}' "$cells/tenants/move" |
+    grep -q '"waitingFor":\[\]'; do
+    tries=$((tries - 1))
+    [ $tries -gt 0 ] || fail 'the default tenant does not move to cell-1'
+    sleep 1
+  done
+}
+
 # notified RULE ALARM: how often
 notified() {
   curl -fsS "$sink/notifications" | grep -o "\"firing\":\[\"$1{alarm=$2}" | wc -l
@@ -55,6 +73,7 @@ fire() {
 }
 
 meet
+[ "$setup" != cells ] || spread
 alarm=$(($(date +%s) % 90000 + 10000))
 fire $alarm 'with all alertmanagers'
 sh -c "$kill_one" > /dev/null

@@ -1,16 +1,23 @@
 /**
- * 200 tenants in one cell of three alertmanagers, and in two cells of three. Both installations run at the same time,
- * so that changes in the speed of the machine affect both alike. A replica is idle before the tenants are
- * added. All alerts go through the console service. Afterwards one cell is flooded, and new alerts of the other are
- * timed. `CELLS_SCALE=0.2` shortens the run and its load, to try the benchmark itself. `CELLS_ALERTS=100` gives each
- * tenant 100 alerts instead of 250.
+ * 200 tenants in one, two and four cells of two alertmanagers. The installations run at the same time, so that changes
+ * in the speed of the machine affect all alike. A replica is idle before the tenants are added. All alerts go through
+ * the console service. Afterwards one of two cells is killed, and its failover is timed. `CELLS_SCALE=0.2` shortens the
+ * run and its load, to try the benchmark itself. `CELLS_ALERTS=100` gives each tenant 100 alerts instead of 250.
  */
-import { setPriority } from 'node:os';
-import { cellsOfTenants, startCells, startConsoleOf } from '../support/cells.ts';
+import {
+  callAs,
+  cellListOf,
+  replicasOf,
+  startCells,
+  startConsoleOf,
+  tenantsIn,
+  untilReadable,
+  type Installation,
+} from '../support/cells.ts';
 import type { Replica } from '../support/cluster.ts';
 import { pace, Stage, until } from '../support/processes.ts';
-import { configuration, cpuSeconds, memoryMiB, untilIdle, type RowOf } from './bench-stage.ts';
-import { serve, textOf } from './rules/world.ts';
+import { configuration, cpuSeconds, memoryMiB, type RowOf } from './bench-stage.ts';
+import { serve } from './rules/world.ts';
 
 const SCALE = Number(process.env['CELLS_SCALE'] ?? 1);
 const TENANTS = Array.from({ length: 200 * SCALE }, (_, index) => `t${index}`);
@@ -19,10 +26,11 @@ const ALERTS = Number(process.env['CELLS_ALERTS'] ?? 250);
 const GROUPS = Math.ceil(ALERTS / 20);
 /** Each of two Prometheus servers sends each alert once a minute. */
 const ROUND_MS = 30_000 * SCALE;
-const IDLE_MS = 30_000 * SCALE;
+const IDLE_MS = 20_000 * SCALE;
 const STARTS_AT = new Date().toISOString();
-const PROBES = 30 * SCALE;
+/** Two cells should need 0.6 times as much as one. */
 const GOAL = 0.6;
+const FAILOVER_GOAL_SECONDS = 40;
 
 interface Usage {
   readonly millicores: number;
@@ -52,8 +60,7 @@ async function youngMiB({ url }: Replica): Promise<number> {
   return Number(/^nodejs_heap_space_size_total_bytes\{space="new"\} (\d+)/m.exec(metrics)?.[1]) / 2 ** 20;
 }
 
-/** Returns the status. */
-async function post(url: string, tenant: string, labels: readonly object[]): Promise<number> {
+async function post(url: string, tenant: string, labels: readonly object[]): Promise<void> {
   const endsAt = new Date(Date.now() + 3_600_000).toISOString();
   const annotations = { description: 'p99 over 2s for 5m', summary: 'Latency is high' };
   const given = {
@@ -62,13 +69,18 @@ async function post(url: string, tenant: string, labels: readonly object[]): Pro
     startsAt: STARTS_AT,
     generatorURL: 'http://prometheus:9090/graph?g0.expr=up',
   };
-  const answer = await fetch(`${url}/api/v2/alerts`, {
-    method: 'POST',
-    headers: { 'Content-Type': 'application/json', 'X-Scope-OrgID': tenant },
-    body: JSON.stringify(labels.map((each) => ({ ...given, labels: each }))),
-  });
-  await answer.arrayBuffer();
-  return answer.status;
+  const alerts = labels.map((each) => ({ ...given, labels: each }));
+  // A replica refuses requests while a tenant moves, or after a pause. That must not end a long run.
+  await until(
+    `the alerts of ${tenant} are accepted`,
+    () =>
+      callAs(tenant, url, 'alerts', alerts).then(
+        () => true,
+        (error: unknown) => console.error(`Sending the alerts of ${tenant} again after ${String(error)}`),
+      ),
+    60_000,
+    1_000,
+  );
 }
 
 /** Sends the alerts of each tenant `count` times, spread evenly. Each time, one alert of each tenant is new. */
@@ -82,50 +94,54 @@ async function resend(url: string, first: number, count: number): Promise<void> 
     }));
     const startedAt = performance.now();
     for (const [index, tenant] of TENANTS.entries()) {
-      const status = await post(url, tenant, labels);
-      if (status !== 200) throw new Error(`the alerts of ${tenant} were answered with ${status}`);
+      await post(url, tenant, labels);
       const nextAt = startedAt + ((index + 1) * ROUND_MS) / TENANTS.length;
       await pace(Math.max(0, nextAt - performance.now()));
     }
   }
 }
 
-export async function benchCells(_: Stage, row: RowOf): Promise<void> {
+export async function benchCells(outer: Stage, row: RowOf): Promise<void> {
   const show: Show = (what, unit, value, goal) =>
     void row(what, unit, false, goal).values.set('tocsin', value);
   // The image sets this, too.
   process.env['MALLOC_ARENA_MAX'] ??= '2';
-  const stages = [new Stage(), new Stage()] as const;
+  const stages = [new Stage(), new Stage(), new Stage()] as const;
+  // This also ends them at Ctrl-C.
+  for (const stage of stages) outer.onEnd(() => stage.end());
   try {
-    const [one, two] = [await install(stages[0], [3]), await install(stages[1], [3, 3])];
-    const [ofOne, ofTwo] = await Promise.all([measure(one), measure(two)]);
+    const [one, two, four] = await Promise.all([
+      install(stages[0], 1),
+      install(stages[1], 2),
+      install(stages[2], 4),
+    ]);
+    const [ofOne, ofTwo, ofFour] = await Promise.all([measure(one), measure(two), measure(four)]);
     showFigures('one cell', ofOne, show);
-    showFigures('two cells', ofTwo, show);
-    await Promise.all(one.cells.flat().map(({ process }) => process.kill()));
-    await Promise.all(two.cells.flat().map(untilIdle));
-    await flood(two, show);
-    for (const when of WINDOWS) {
-      const ratio = (figure: keyof Usage): number => ofTwo.above[when][figure] / ofOne.above[when][figure];
-      show(`CPU above idle ${when}, two cells against one`, 'times', ratio('millicores'), GOAL);
-      show(`memory above idle ${when}, two cells against one`, 'times', ratio('mebibytes'), GOAL);
+    for (const [name, figures, goal] of [
+      ['two cells', ofTwo, GOAL],
+      ['four cells', ofFour],
+    ] as const) {
+      showFigures(name, figures, show);
+      for (const when of WINDOWS) {
+        const ratio = (figure: keyof Usage): number =>
+          figures.above[when][figure] / ofOne.above[when][figure];
+        show(`CPU above idle ${when}, ${name} against one`, 'times', ratio('millicores'), goal);
+        show(`memory above idle ${when}, ${name} against one`, 'times', ratio('mebibytes'), goal);
+      }
     }
+    await Promise.all([...one.cells, ...four.cells].map((cell) => cell.kill()));
+    await failOver(two, show);
   } catch (error) {
     for (const stage of stages) console.error(stage.lastLines(5));
     throw error;
-  } finally {
-    await Promise.all(stages.map((stage) => stage.end()));
   }
 }
 
 type Show = (what: string, unit: string, value: number, goal?: number) => void;
 
-interface Installation {
-  readonly cells: readonly (readonly Replica[])[];
+interface Measured extends Installation {
   /** The address of its console service. */
   readonly url: string;
-  /** When each probe was first notified. */
-  readonly arrivals: ReadonlyMap<string, number>;
-  addTenants(): Promise<void>;
 }
 
 interface Figures {
@@ -135,46 +151,33 @@ interface Figures {
   readonly youngMebibytes: number;
 }
 
-async function install(stage: Stage, sizes: readonly number[]): Promise<Installation> {
-  const arrivals = new Map<string, number>();
-  const hook = await serve(stage, (request, response) => {
-    void textOf(request).then((text) => {
-      const probe = /Probe\d+/.exec(text)?.[0];
-      if (probe !== undefined && !arrivals.has(probe)) arrivals.set(probe, performance.now());
-      response.end();
-    });
-  });
+async function install(stage: Stage, cellCount: number): Promise<Measured> {
+  const hook = await serve(
+    stage,
+    (request, response) => void request.resume().on('end', () => response.end()),
+  );
   const config = configuration(`http://${hook}`, 'alertname', '0s', '30s');
-  // This holds the regular load with ease, and lets the flood fill a cell in seconds.
-  const args = [
-    `--alerts.memory-limit-bytes=${Math.round(128 * 2 ** 20 * SCALE * Math.max(1, ALERTS / 250))}`,
-  ];
-  const { cells, tenantsFolder } = await startCells(stage, sizes, { config, args });
-  const { url } = await startConsoleOf(stage, cells.flat());
-  const addTenants = async (): Promise<void> => {
-    for (const tenant of TENANTS) stage.file(`${tenantsFolder}/${tenant}.yml`, config);
-    const reloaded = await fetch(`${url}/-/reload`, { method: 'POST' });
-    if (!reloaded.ok) throw new Error(await reloaded.text());
-  };
-  return { cells, url, arrivals, addTenants };
+  const installation = await startCells(stage, Array<number>(cellCount).fill(2), { config });
+  const { url } = await startConsoleOf(stage, replicasOf(installation.cells));
+  return { ...installation, url };
 }
 
-async function measure(installation: Installation): Promise<Figures> {
-  const { cells, url } = installation;
+async function measure({ addTenants, cells, url }: Measured): Promise<Figures> {
+  const replicas = replicasOf(cells);
   // A process that has just started is not idle yet.
   await pace(IDLE_MS);
-  const idle = await usageOf(cells.flat(), () => pace(IDLE_MS));
-  await installation.addTenants();
+  const idle = await usageOf(replicas, () => pace(IDLE_MS));
+  await addTenants(TENANTS);
   await pace(2_000);
   const aboveIdle = async (firstRound: number): Promise<Usage> => {
-    const busy = await usageOf(cells.flat(), () => resend(url, firstRound, 2));
+    const busy = await usageOf(replicas, () => resend(url, firstRound, 2));
     return { millicores: busy.millicores - idle.millicores, mebibytes: busy.mebibytes - idle.mebibytes };
   };
   await resend(url, 0, 2);
   const first = await aboveIdle(2);
   await resend(url, 4, 2);
   const above = { 'in the second minute': first, 'in the fourth minute': await aboveIdle(6) };
-  return { idle, above, youngMebibytes: mean(await Promise.all(cells.flat().map(youngMiB))) };
+  return { idle, above, youngMebibytes: mean(await Promise.all(replicas.map(youngMiB))) };
 }
 
 function showFigures(name: string, { above, idle, youngMebibytes }: Figures, show: Show): void {
@@ -187,43 +190,12 @@ function showFigures(name: string, { above, idle, youngMebibytes }: Figures, sho
   show(`${name}: young generation of V8 at the end`, 'MiB', youngMebibytes);
 }
 
-async function flood({ arrivals, cells: [, flooded = []], url }: Installation, show: Show): Promise<void> {
-  const table = await cellsOfTenants(url);
-  const tenantIn = (cell: string): string => TENANTS.find((tenant) => table.get(tenant) === cell) ?? '';
-  let probes = 0;
-  const probe = async (when: string): Promise<void> => {
-    const delays: number[] = [];
-    for (let count = 0; count < PROBES; count++) {
-      const [alertname, sentAt] = [`Probe${probes++}`, performance.now()];
-      await post(url, tenantIn('cell-1'), [{ alertname }]);
-      delays.push((await until(`${alertname} is notified`, () => arrivals.get(alertname))) - sentAt);
-      await pace(100);
-    }
-    delays.sort((left, right) => left - right);
-    show(`delay in the other cell ${when}, median`, 'ms', delays[delays.length >> 1] ?? 0);
-    show(`delay in the other cell ${when}, longest`, 'ms', delays.at(-1) ?? 0);
-  };
-  await probe('before a flood');
-  // Cells have machines of their own. Here, the flooded one only gets the CPU time that the other does not want.
-  for (const { process } of flooded) setPriority(process.pid, 19);
-  const state = { sent: 0, refused: 0, isOver: false };
-  const sender = async (): Promise<void> => {
-    while (!state.isOver) {
-      const labels = Array.from({ length: 500 }, () => ({
-        alertname: 'Flood',
-        instance: `i${state.sent++}`,
-      }));
-      if ((await post(url, tenantIn('cell-2'), labels)) === 400) state.refused++;
-    }
-  };
-  const senders = [sender(), sender()];
-  try {
-    await probe('while the flood fills a cell');
-    await until('the flooded cell refuses alerts', () => state.refused || undefined);
-    await probe('while the flooded cell is full');
-  } finally {
-    state.isOver = true;
-    await Promise.all(senders);
-  }
-  show('the flood', 'alerts', state.sent);
+async function failOver({ cells: [, killed], url }: Measured, show: Show): Promise<void> {
+  if (killed === undefined) throw new Error('there is no second cell');
+  const tenants = tenantsIn(await cellListOf(url), killed);
+  const killedAt = performance.now();
+  await killed.kill();
+  await untilReadable(url, tenants);
+  const seconds = (performance.now() - killedAt) / 1_000;
+  show(`failover of ${tenants.length} tenants, until all can be read`, 's', seconds, FAILOVER_GOAL_SECONDS);
 }

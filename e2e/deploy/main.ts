@@ -12,6 +12,7 @@ import { verifySetUp } from './processes.ts';
 
 const INSTALLATIONS = [
   'kubernetes',
+  'kubernetes-cells',
   'kubernetes-demo',
   'kubernetes-options',
   'debian',

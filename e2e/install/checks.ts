@@ -5,12 +5,14 @@ import { procedures } from '../manual/procedures.ts';
 import { checkKubePrometheus } from '../recipes/kube-prometheus.ts';
 import { Stage } from '../support/processes.ts';
 import { checkDebianPackage } from './debian.ts';
+import { checkCells } from './kubernetes/cells.ts';
 import { checkDemo, checkLifeCycle } from './kubernetes/checks.ts';
 import { checkOptions } from './kubernetes/options.ts';
 
 const LOG_LINES_SHOWN = 12;
 const checks: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
   debian: checkDebianPackage,
+  'kubernetes-cells': checkCells,
   'kubernetes-demo': checkDemo,
   'kubernetes-options': checkOptions,
   kubernetes: checkLifeCycle,

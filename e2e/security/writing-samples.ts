@@ -150,6 +150,7 @@ const ofAlertmanager: readonly Sample[] = [
   },
   { route: `POST ${OWN}/noise`, body: period },
   { route: `POST ${OWN}/cells/tenants/move`, body: { tenant: 'a', to: 'b' }, status: 404 },
+  { route: `POST ${OWN}/cells/{name}/drain`, status: 404 },
 ];
 
 export const SAMPLES: Readonly<Record<'scheduler' | 'alertmanager', readonly Sample[]>> = {

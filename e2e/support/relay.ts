@@ -128,8 +128,10 @@ export class Relay {
   }
 
   #openerOf(port: number): string | undefined {
-    const inode = inodeOf(port);
-    return [...this.#nodes.values()].find(({ pid }) => pid !== 0 && holds(pid, inode))?.name;
+    const replicas = [...this.#nodes.values()].filter(({ pid }) => pid !== 0);
+    // A relay in front of a database has no replicas, and reading the tables of the kernel blocks the test.
+    const inode = replicas.length === 0 ? '' : inodeOf(port);
+    return replicas.find(({ pid }) => holds(pid, inode))?.name;
   }
 
   #close(): void {

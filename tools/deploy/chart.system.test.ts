@@ -15,7 +15,9 @@ interface Manifest {
   readonly metadata: { readonly name: string; readonly labels: object };
   readonly data: Readonly<Record<string, string>>;
   readonly spec: {
+    readonly selector: object;
     readonly template: {
+      readonly metadata: { readonly labels: object };
       readonly spec: {
         readonly terminationGracePeriodSeconds: number;
         readonly containers: readonly { readonly args: readonly string[] }[];
@@ -146,7 +148,7 @@ describe.skipIf(!hasCondaPrograms())('the Helm chart', () => {
     expect(Object.keys(objects).join()).not.toContain('Deployment');
     expect(JSON.stringify(objects)).not.toContain('--receivers.address');
     expect(objects['Service tocsin']?.spec).toMatchObject({
-      selector: { 'app.kubernetes.io/component': 'alertmanager' },
+      selector: { 'tocsin/program': 'alertmanager' },
       ports: [{ port: 9093 }],
     });
   });
@@ -174,8 +176,6 @@ describe.skipIf(!hasCondaPrograms())('the Helm chart', () => {
     expect(flags('StatefulSet tocsin-cell-2', /^--(cell|cluster\.(label|peer))/)).toEqual([
       '--cluster.peer=tocsin-cell-2:9094',
       '--cell.name=cell-2',
-      '--cell.initial=cell-1,cell-2',
-      '--cell.address=dns:///tocsin-cell-2:9095',
       '--cluster.label=tocsin-cell-2',
     ]);
     for (const name of ['scheduler', 'console'])
@@ -185,6 +185,28 @@ describe.skipIf(!hasCondaPrograms())('the Helm chart', () => {
       ]);
     const words = argsOf(two['StatefulSet tocsin-cell-2']).map((word) => word.replace('$(POD_IP)', '::1'));
     expect(commandErrors({ where: 'cell-2', words, variables: [] })).toEqual([]);
+  });
+
+  it.each(['full', 'alertmanager'])('restarts no cell when a third one is added in mode %s', (mode) => {
+    const [two, three] = [render({ mode, ...withCells(2) }), render({ mode, ...withCells(3) })];
+    for (const name of ['StatefulSet tocsin-alertmanager', 'StatefulSet tocsin-cell-2'])
+      expect(three[name]?.spec).toEqual(two[name]?.spec ?? 'missing');
+  });
+
+  it('leads the one address to all cells in mode alertmanager, and keeps its pods when a cell is added', () => {
+    const values = {
+      mode: 'alertmanager',
+      networkPolicy: { clients: [{ ipBlock: { cidr: '10.1.0.0/16' } }] },
+    };
+    const [one, two] = [render({ ...values, ...withCells(1) }), render({ ...values, ...withCells(2) })];
+    const selector = two['Service tocsin']?.spec.selector ?? { missing: '' };
+    expect(one['StatefulSet tocsin-alertmanager']?.spec.template.metadata.labels).toMatchObject(selector);
+    for (const cell of ['alertmanager', 'cell-2']) {
+      const pod = two[`StatefulSet tocsin-${cell}`]?.spec.template;
+      expect(pod?.metadata.labels).toMatchObject(selector);
+      expect(pod?.spec.containers[0]).toHaveProperty('lifecycle.preStop');
+      expect(JSON.stringify(two[`NetworkPolicy tocsin-${cell}`])).toContain('10.1.0.0/16');
+    }
   });
 
   it('lets cells reach each other and the receivers, but not gossip, and monitors each', () => {

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { splitNflog, splitSilences, type ReplicatedEntry } from '@tocsin/alerting';
-import { startAlertmanager, type CellParts, type CellRows } from '@tocsin/alertmanager';
+import { CellRows, startAlertmanager, type CellParts } from '@tocsin/alertmanager';
 import {
   AlertCollector,
   AlertMemory,
@@ -21,6 +21,8 @@ import {
   type RpcLink,
   type RuleStore,
   type Seams,
+  type LeaseStore,
+  type SharedStateStore,
   type StateStore,
   type Timers,
   type Tracer,
@@ -61,6 +63,7 @@ import {
   databaseWithFiles,
   fileAppendOnlyStore,
   fileStateStore,
+  localCopy,
   refuseEarlierFolder,
   type PostgresOptions,
 } from '@tocsin/storage';
@@ -79,7 +82,7 @@ import {
   type GossipTransport,
 } from '@tocsin/transport';
 import { busOf, busWarnings } from './bus.ts';
-import { cellOf } from './cell.ts';
+import { advertisedGrpcAddress, grpcAddressOf } from './cell.ts';
 import { checkSettings, featureWarnings, matcherModeOf, metricFeaturesOf, routePrefixOf } from './check.ts';
 import { configurationFiles } from './configuration-files.ts';
 import { editStorage } from './edit-storage.ts';
@@ -135,6 +138,7 @@ async function main(): Promise<void> {
           timers,
           logger,
         });
+  if (database !== undefined) life.onStop('close the connection for leases', 1_000, database.closeLeases);
   const trail = new AuditTrail({ ...seams, replica, store: database?.past, logger: auditLogger(values) });
   const access = await openAccess({
     settings: values,
@@ -144,13 +148,8 @@ async function main(): Promise<void> {
     logger,
   });
   const hasLogin = front.security?.hasLogin === true || values.securityFile !== '';
-  const cell = cellOf(values, database?.rules);
-  const store = openStore(
-    values,
-    { database: database?.state, direct: database?.stateOfCells, rows: cell?.rows },
-    alertMemory,
-    seams,
-  );
+  const rows = values.cellName === '' ? undefined : new CellRows(values.cellName);
+  const store = openStore(values, { database, rows }, alertMemory, seams);
   const events = eventLog({ logger: values.logLevel === 'debug' ? logger : undefined });
   const cluster = openCluster(values, {
     logger,
@@ -174,6 +173,7 @@ async function main(): Promise<void> {
       });
     clients.set(integration, loadClientOf(integration).catch(onError));
   };
+  let grpcAddress = '';
   const service = await startAlertmanager(
     {
       ...seams,
@@ -185,7 +185,18 @@ async function main(): Promise<void> {
       replayThread: replayThread(memory.processBytes),
       isStoreShared: database !== undefined,
       ...(await editStorage(values, database?.rules, logger)),
-      ...(cell && { cell: { ...cell, trail, dial: await cellDialler(security) } }),
+      ...(rows &&
+        database && {
+          cell: {
+            name: values.cellName,
+            address: () => advertisedGrpcAddress(grpcAddress, cluster.view()),
+            table: { store: database.table, copy: localCopy(values.storagePath, 'cells.json') },
+            leases: database.leases,
+            rows,
+            trail,
+            dial: await cellDialler(security),
+          },
+        }),
       cluster,
       ...links,
       serviceLinks: security,
@@ -251,15 +262,16 @@ async function main(): Promise<void> {
   const stopWatching = files.watch({ everyMs: values.configAutoReloadInterval, reload, timers, logger });
   life.onStop('stop looking for changed files', 1_000, () => Promise.resolve(stopWatching()));
 
-  if (values.grpcListenAddress !== '') {
+  if (grpcAddressOf(values) !== '') {
     const { serveGrpc } = await loadGrpc();
     const grpc = await serveGrpc({
-      address: values.grpcListenAddress,
+      address: grpcAddressOf(values),
       handlers: service.rpc,
       security,
       logger,
       meter,
     });
+    grpcAddress = grpc.address;
     life.onStop('stop gRPC', 3_000, () => grpc.stop(2_000));
     logger.info('Listening on', { address: grpc.address, protocol: 'grpc' });
   }
@@ -287,18 +299,34 @@ type Values = ReturnType<typeof loadSettings<typeof settings>>['values'];
 // Reading the code of gRPC and PostgreSQL takes a third of the start, and many replicas need neither.
 const loadGrpc = (): Promise<typeof grpc> => import('./lazy/grpc.ts');
 
-async function openDatabase(options: PostgresOptions): Promise<{
+interface Database {
   readonly state: StateStore;
-  readonly stateOfCells: StateStore;
+  readonly stateOfCells: SharedStateStore;
+  /** These have a connection of their own, so that a flood of writes does not make a cell lose its lease. */
+  readonly leases: LeaseStore;
+  readonly table: RuleStore;
+  readonly closeLeases: () => Promise<void>;
   readonly rules: RuleStore;
   readonly past: AppendOnlyStore;
-}> {
-  const { PostgresDatabase, postgresAppendOnlyStoreOn, postgresRuleStoreOn, postgresStateStoreOn } =
-    await import('./lazy/postgres.ts');
+}
+
+async function openDatabase(options: PostgresOptions): Promise<Database> {
+  const {
+    PostgresDatabase,
+    postgresAppendOnlyStoreOn,
+    postgresLeaseStoreOn,
+    postgresRuleStoreOn,
+    postgresStateStoreOn,
+  } = await import('./lazy/postgres.ts');
   const database = new PostgresDatabase(options);
+  // Without cells, this never connects.
+  const ofLeases = new PostgresDatabase({ ...options, limits: { connectionsMax: 1 } });
   return {
     state: postgresStateStoreOn(database),
     stateOfCells: postgresStateStoreOn(database),
+    leases: postgresLeaseStoreOn(ofLeases),
+    table: postgresRuleStoreOn(ofLeases, options.random),
+    closeLeases: () => ofLeases.close(),
     rules: postgresRuleStoreOn(database, options.random),
     past: postgresAppendOnlyStoreOn(database),
   };
@@ -306,15 +334,7 @@ async function openDatabase(options: PostgresOptions): Promise<{
 
 function openStore(
   values: Values,
-  {
-    database,
-    direct,
-    rows,
-  }: {
-    readonly database: StateStore | undefined;
-    readonly direct: StateStore | undefined;
-    readonly rows: CellRows | undefined;
-  },
+  { database, rows }: { readonly database: Database | undefined; readonly rows: CellRows | undefined },
   alertMemory: AlertMemory,
   seams: Seams,
 ): StateStore {
@@ -331,14 +351,18 @@ function openStore(
     ...seams,
   });
   if (database === undefined) return files;
-  const stores = { database, files };
-  return databaseWithFiles({ ...(rows?.beneath(stores, direct) ?? stores), collectors, ...seams });
+  const stores = { database: database.state, files };
+  return databaseWithFiles({
+    ...(rows?.beneath(stores, database.stateOfCells) ?? stores),
+    collectors,
+    ...seams,
+  });
 }
 
 async function cellDialler(security: GrpcSecurity): Promise<CellParts['dial']> {
   const { dialGrpc } = await loadGrpc();
   const service = { security, serviceName: 'alertmanager' } as const;
-  // Until this replica has connected to a cell that is back, it stands in for it, and both may notify.
+  // Until this replica has connected to a cell that is back, it refuses the requests for that cell.
   return (address) => dialGrpc(address, { service, reconnectMsMax: 500 });
 }
 

@@ -78,7 +78,7 @@ describe('the command line', () => {
     [['--enable-feature=classic-mode,utf8-strict-mode'], 'exclude each other'],
     [['--tenants.limits-file=limits.yml'], '--tenants.limits-file=limits.yml'],
     [['--web.external-url=ftp://x'], '--web.external-url=ftp://x'],
-    [['--cell.name=a'], 'needs --cell.initial'],
+    [['--cell.name=a'], 'needs --database.url'],
     [['--cell.name=a', '--security.file=s.yml'], 'anybody could bypass'],
     [
       ['--cell.name=a', '--security.file=s.yml', '--cluster.secret-file=s', '--grpc.insecure'],

@@ -57,26 +57,7 @@ const own = {
     type: 'string',
     flag: 'cell.name',
     default: '',
-    doc: 'The cell of this replica, such as cell-1. A cell is a cluster that runs only its share of the tenants. If this is empty, the cluster runs all of them. Needs --cell.initial, --grpc.listen-address, and --database.url or --cell.table-file.',
-  },
-  cellAddress: {
-    type: 'list',
-    flag: 'cell.address',
-    default: [],
-    doc: 'gRPC address of each replica of this cell, as other cells reach it: host:port, or dns:///name:port for every address of a name. Repeatable. It is written into the table of cells in the database.',
-  },
-  cellInitial: {
-    type: 'list',
-    flag: 'cell.initial',
-    default: [],
-    isSplit: true,
-    doc: 'Comma-separated names of the cells among which the tenants of a new installation are spread. The first name must be the same in all cells, and must never change: that cell keeps the tenants of an installation that had no cells, and serves tenants that are not in the table.',
-  },
-  cellTableFile: {
-    type: 'path',
-    flag: 'cell.table-file',
-    default: '',
-    doc: 'YAML file with the table of cells and tenants, for installations without a database. It is read again when it changes.',
+    doc: 'The cell of this replica, such as cell-1. A cell is a cluster that runs only its share of the tenants. If this is empty, the cluster runs all of them. Needs --database.url. Cells reach each other at --grpc.listen-address.',
   },
   configAutoReloadInterval: {
     type: 'duration',
@@ -313,7 +294,7 @@ const own = {
     type: 'address',
     flag: 'grpc.listen-address',
     default: '',
-    doc: 'Address on which schedulers can connect over gRPC, usually :9095. Addresses other than loopback need --cluster.secret-file. If this is empty, there is no gRPC port.',
+    doc: 'Address on which schedulers can connect over gRPC, usually :9095. Addresses other than loopback need --cluster.secret-file. If this is empty, there is no gRPC port, unless --cell.name opens :9095.',
   },
   receiversAddress: {
     type: 'list',

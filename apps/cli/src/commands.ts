@@ -37,7 +37,7 @@ const table: Readonly<Record<string, () => Promise<Command>>> = {
   'silence recurring add': async () => (await import('./commands/silence-recurring.ts')).recurringAdd,
   'silence recurring delete': async () => (await import('./commands/silence-recurring.ts')).recurringDelete,
   'tenant list': async () => (await import('./commands/tenant.ts')).tenantList,
-  'cell remove': async () => (await import('./commands/tenant.ts')).cellRemove,
+  'cell drain': async () => (await import('./commands/tenant-move.ts')).cellDrain,
   'cluster show': async () => (await import('./commands/cluster.ts')).clusterShow,
   'config show': async () => (await import('./commands/config.ts')).configShow,
   'config routes show': async () => (await import('./commands/routes.ts')).routesShow,

@@ -251,7 +251,7 @@ spec:
   selector:
     app.kubernetes.io/name: tocsin
     app.kubernetes.io/instance: "tocsin"
-    app.kubernetes.io/component: console
+    tocsin/program: console
   ports:
     - { name: http, port: 9093 }
 ---
@@ -367,6 +367,7 @@ spec:
         app.kubernetes.io/component: console
         app.kubernetes.io/instance: tocsin
         app.kubernetes.io/name: tocsin
+        tocsin/program: console
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -470,6 +471,7 @@ spec:
         app.kubernetes.io/component: receivers
         app.kubernetes.io/instance: tocsin
         app.kubernetes.io/name: tocsin
+        tocsin/program: receivers
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -567,6 +569,7 @@ spec:
         app.kubernetes.io/component: scheduler
         app.kubernetes.io/instance: tocsin
         app.kubernetes.io/name: tocsin
+        tocsin/program: scheduler
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -714,6 +717,7 @@ spec:
         app.kubernetes.io/component: alertmanager
         app.kubernetes.io/instance: tocsin
         app.kubernetes.io/name: tocsin
+        tocsin/program: alertmanager
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false

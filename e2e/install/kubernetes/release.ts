@@ -26,6 +26,8 @@ export class Release {
   readonly node: KubernetesNode;
   /** The path of the ingress, if it has one. */
   path = '';
+  /** The names of the pods that serve the console begin with this. */
+  front = 'tocsin-console';
   /** The alerts that must have been notified, as the sink names them. */
   readonly #expected = ['Welcome'];
   readonly #received: Seen[] = [];
@@ -57,7 +59,7 @@ export class Release {
   }
 
   consoleUrl(): string {
-    return this.url('tocsin-console') + this.path;
+    return this.url(this.front) + this.path;
   }
 
   async untilReplicas(prefix: string, count: number): Promise<void> {

@@ -148,8 +148,6 @@ export interface IntegrationConfig {
   readonly sendResolved: boolean;
   /** Tocsin only: also sends the end of alerts that were silenced, inhibited or muted after a notification. */
   readonly sendResolvedWhenSuppressed?: true;
-  /** Only set in a cell that stands in: firing alerts are repeated after this time at the latest. */
-  readonly standInRepeatMs?: number;
   /** Set if a tenant has written it through the API. */
   readonly isRestricted?: true;
   /** All other settings, with global values filled in and secrets readable. */

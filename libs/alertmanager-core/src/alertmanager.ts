@@ -42,7 +42,7 @@ import { StoredByTenant } from './tenants/stored-by-tenant.ts';
 import { TenantFigures } from './tenants/tenant-figures.ts';
 import { limitsOfFlags, type TenantLimits } from './tenants/tenant-limits.ts';
 import { TenantMeters } from './tenants/tenant-meters.ts';
-import { isTenantName, roleOf, Tenants } from './tenants/tenants.ts';
+import { isTenantName, rowsOf, runsHere, Tenants } from './tenants/tenants.ts';
 
 /**
  * A tenant that is added later waits this long before it decides anything, so that the cluster can send its
@@ -156,7 +156,7 @@ export async function startCore<Feature extends CoreFeature>(
     mode: settings.matcherMode,
     alertsOf: (name) => {
       const found = tenants.find(name);
-      return found?.role === undefined ? undefined : found.alerts;
+      return found?.isHosted === true ? found.alerts : undefined;
     },
     tenants: () => tenants.all(),
     nameOf: (member) => replicaNames.replacer()(member),
@@ -165,7 +165,7 @@ export async function startCore<Feature extends CoreFeature>(
     const startAt = clock.mono() + (gate.isOpen ? LATE_TENANT_MS : settings.dispatchStartDelayMs);
     return new TenantAlertmanager({
       tenant: name,
-      role: roleOf(parts, name),
+      isHosted: runsHere(parts, name),
       parts: {
         ...parts,
         meter: meters.of(name),
@@ -194,7 +194,7 @@ export async function startCore<Feature extends CoreFeature>(
   const tenant = create('', limitsOfFlags(settings));
   // The store is read once, so that all tenants get their share of the memory from the same choice of alerts.
   const stored = new StoredByTenant(store);
-  await tenant.restore(stored.of(''), configuration);
+  await tenant.restore(rowsOf(tenant, stored), configuration);
   // With several clusters, the default tenant may be replaced, and the records of this cluster must outlive it.
   const records =
     hosting === undefined ? tenant.records : new ReplicatedRecords({ ...parts, tenant: '', committer });
@@ -259,7 +259,7 @@ export async function startCore<Feature extends CoreFeature>(
 
   const compareClocks = (): void => {
     const wasDisputed = clock.dispute !== undefined;
-    const stepMs = clock.compare(hosting?.otherTimes());
+    const stepMs = clock.compare();
     if (stepMs === 0 && (wasDisputed || clock.dispute === undefined)) return;
     for (const each of tenants.all()) each.alerts.onClockChange(stepMs, !gate.isOpen);
   };

@@ -170,13 +170,6 @@ export interface Hooks {
   readonly mayAct?: (group: Group) => boolean;
   /** Returns a hold if nobody needs to be reminded of these alerts. Changes are still sent. */
   readonly holdsRepeat?: (alerts: readonly Pick<FlushAlert, 'alert' | 'isResolved'>[]) => Hold | undefined;
-  /**
-   * A flush waits for this, because alerts or log entries are about to arrive. It must resolve within seconds. `isEnd`
-   * says that the flush has no firing alerts.
-   */
-  readonly beforeFlush?: (isEnd: boolean) => Promise<void> | undefined;
-  /** Returns a time that replaces a longer `repeat_interval`. */
-  readonly repeatsWithinMs?: (integration: IntegrationConfig) => number | undefined;
   /** Whether one of the alerts has ended since that time and fires again, which the log does not show. */
   readonly hasNewEpisode?: (alerts: readonly FlushAlert[], since: WallMs) => boolean;
   /** Returns those of the alerts whose end has to wait. It is only asked about routes with `resolve_delay`. */
@@ -218,7 +211,7 @@ export class TenantHooks {
   add(feature: string, start: () => Hooks): void {
     try {
       const { on, ...hooks } = start();
-      if (hooks.onFlush ?? hooks.hasNewEpisode ?? hooks.holdsRepeat ?? hooks.repeatsWithinMs ?? on?.notified)
+      if (hooks.onFlush ?? hooks.hasNewEpisode ?? hooks.holdsRepeat ?? on?.notified)
         hooks.mayAct ??= () => true;
       this.#subscribers.add(feature, on);
       for (const [name, hook] of Object.entries(hooks) as [Question, never][])
@@ -248,14 +241,6 @@ export class TenantHooks {
 
   holdsRepeat(alerts: readonly Pick<FlushAlert, 'alert' | 'isResolved'>[]): Hold | undefined {
     return this.#ask(this.#hooks.holdsRepeat, (hook) => hook(alerts))[0];
-  }
-
-  beforeFlush(isEnd: boolean): Promise<void> | undefined {
-    return this.#ask(this.#hooks.beforeFlush, (hook) => hook(isEnd))[0];
-  }
-
-  repeatsWithinMs(integration: IntegrationConfig): number {
-    return this.#ask(this.#hooks.repeatsWithinMs, (hook) => hook(integration))[0] ?? Infinity;
   }
 
   hasNewEpisode(alerts: readonly FlushAlert[], since: WallMs): boolean {

@@ -35,12 +35,9 @@ export type { SingleMessage } from './notification/send-once.ts';
 export { commonOf, labelSetOf } from './notification/shorten.ts';
 export type { AlertmanagerParts } from './parts.ts';
 export { ANSWER_CHARS_MAX, PeerRequests } from './replication/peer-requests.ts';
-export { decodeCopy, encodeCopy, type HeldCopy } from './replication/alert-copy.ts';
-export { Checksums, differingRanges, factorOf, rangeOf } from './replication/checksums.ts';
-export type { OtherCell } from './replication/other-cell.ts';
 export { Pauses, tickWithIntake } from './alerts/pauses.ts';
-export { isPostponed, statedOf } from './alerts/postponed-timeouts.ts';
-export { nflogChannel, silencesChannel, type ReplicatedLog } from './replication/replicated-log.ts';
+export { POSTPONED_MAX_MS } from './alerts/postponed-timeouts.ts';
+export type { ReplicatedLog } from './replication/replicated-log.ts';
 export {
   bytesOfRecords,
   type RecordTable,

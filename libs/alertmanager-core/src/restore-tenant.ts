@@ -76,6 +76,7 @@ export async function releaseRestored(
 
 /** Adds silences, records and log entries from a database that was unreachable at the start. */
 async function restoreLate(state: LastingState): Promise<void> {
+  if (state.stay.isOver) return;
   const { clock, logger, store } = state.parts;
   const load = loader(state, store, clock.wall());
   try {

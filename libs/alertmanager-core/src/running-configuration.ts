@@ -47,11 +47,11 @@ import { SuppressionWatch } from './notification/suppression-watch.ts';
 import type { AlertmanagerParts } from './parts.ts';
 import { runPipeline, type PipelineDeps } from './groups/pipeline.ts';
 import type { ReadinessGate } from './readiness-gate.ts';
-import { sendingCluster, type OtherCell } from './replication/other-cell.ts';
 import type { ReplicatedLog } from './replication/replicated-log.ts';
 import type { ReplicatedRecords } from './replication/replicated-records.ts';
 import { RouteLabels } from './groups/route-labels.ts';
 import type { SettingsReader } from './configuration/secret-files.ts';
+import type { Stay } from './tenants/stay.ts';
 import { usedReceivers } from './configuration/used-receivers.ts';
 
 /** What a tenant gets from its process. */
@@ -60,10 +60,7 @@ export interface SharedDeps {
   readonly parts: AlertmanagerParts;
   readonly emit: Emit;
   readonly figures: FeatureMeter;
-  readonly exchange: Pick<
-    AlertExchange,
-    'changeTime' | 'followTime' | 'announce' | 'whenCurrent' | 'isIncomplete'
-  >;
+  readonly exchange: Pick<AlertExchange, 'changeTime' | 'announce' | 'whenCurrent' | 'isIncomplete'>;
   readonly receivers: ReceiversClient;
   readonly gate: ReadinessGate;
   /** No group flushes before this time. It is a function because the clock may step meanwhile. */
@@ -82,7 +79,7 @@ export interface LastingState extends SharedDeps {
   readonly requestedFlushes: RequestedFlushes;
   /** Log entries that this replica wrote. */
   readonly ownEntries: WeakSet<NflogEntry>;
-  readonly otherCell: () => OtherCell | undefined;
+  readonly stay: Stay;
   readonly groupsMax: () => number;
   readonly onGroupsFull: () => void;
 }
@@ -120,7 +117,7 @@ export class RunningConfiguration {
     const pipeline = (this.#pipeline = this.#pipelineDeps());
     this.notifier = {
       configuration,
-      notify: (...what) => notifyIntegration(pipeline, ...what),
+      notify: (...what) => state.stay.track(notifyIntegration(pipeline, ...what)),
       notifyOrFallBack: (...what) => notifyOrFallBack(pipeline, configuration, ...what),
     };
     this.dispatcher = this.#newDispatcher();
@@ -143,13 +140,13 @@ export class RunningConfiguration {
 
   /** See `sendOnce`. */
   sendOnce(message: SingleMessage): Promise<NotifyOutcome | undefined> {
-    return sendOnce(this.#pipeline, message);
+    return this.#state.stay.track(sendOnce(this.#pipeline, message));
   }
 
   /** Whether this replica has only a part of the alerts, so that a missing one may still be firing. */
   get mayLackAlerts(): boolean {
-    const { alerts, exchange, otherCell } = this.#state;
-    return exchange.isIncomplete || alerts.isPartial || otherCell()?.awaitedCell !== undefined;
+    const { alerts, exchange } = this.#state;
+    return exchange.isIncomplete || alerts.isPartial;
   }
 
   /** Returns the log entries of all groups of an alert, in the order of its routes. */
@@ -263,11 +260,10 @@ export class RunningConfiguration {
     const { clock, cluster, logger, meter, random, settings, timers, tracer } = parts;
     const { externalUrl, grafanaUrl, peerTimeoutMs, replica, retentionMs } = settings;
     let drafts = 0;
-    const otherCell = this.#state.otherCell();
     return {
       clock,
-      cluster: sendingCluster(cluster, otherCell),
-      otherCell,
+      cluster,
+      stay: this.#state.stay,
       logger,
       meter,
       random,
@@ -309,7 +305,7 @@ export class RunningConfiguration {
       validMsOf: (fingerprint) => alerts.peers.copyOf(fingerprint)?.validMs ?? 0,
       isOutdated: (hash) => alerts.restored.isOutdated(hash),
       recoveryMs: () => alerts.timeouts.recoveryMs,
-      unreadSince: () => alerts.timeouts.unreadSince(0),
+      unreadSince: () => alerts.timeouts.unreadSince,
       mayHaveWaited: (fingerprint) => alerts.mayHaveWaited(fingerprint),
       mayLackAlerts: () => this.mayLackAlerts,
       checkTimeouts: () => alerts.timeouts.check(),

@@ -4,7 +4,7 @@
  * Everything that belongs to one tenant: its configuration, alerts, groups, silences and notification log. An
  * invalid configuration or a reached limit of one tenant never affects another one.
  */
-import { Inhibitor, Nflog, compileMatcher, standInConfiguration, type NflogEntry } from '@tocsin/alerting';
+import { Inhibitor, Nflog, compileMatcher, type NflogEntry } from '@tocsin/alerting';
 import type { ChannelEntry } from '@tocsin/cluster';
 import { AppError, type GroupCommitter, type StateStore, type WallMs } from '@tocsin/kernel';
 import type { Alert, Fingerprint, Tenant } from '@tocsin/model';
@@ -31,8 +31,8 @@ import { Destinations } from './notification/destinations.ts';
 import { forgottenRecords } from './notification/forgotten-alerts.ts';
 import { RequestedFlushes } from './notification/requested-flushes.ts';
 import type { AlertmanagerParts } from './parts.ts';
+import { ReadinessGate } from './readiness-gate.ts';
 import { RefusedAlerts } from './alerts/refused-alerts.ts';
-import type { OtherCell } from './replication/other-cell.ts';
 import { ReplicatedLog } from './replication/replicated-log.ts';
 import { ReplicatedRecords } from './replication/replicated-records.ts';
 import { releaseRestored, restoreTenant } from './restore-tenant.ts';
@@ -40,7 +40,7 @@ import { RunningConfiguration, type LastingState, type SharedDeps } from './runn
 import { SettingsReader } from './configuration/secret-files.ts';
 import { groupsMax } from './settings.ts';
 import type { FeatureErrors } from './feature-errors.ts';
-import type { TenantRole } from './tenants/hosting.ts';
+import { Stay } from './tenants/stay.ts';
 import type { TenantLimits } from './tenants/tenant-limits.ts';
 import { limitCounter, type CountedLimit } from './tenants/limit-counter.ts';
 
@@ -51,7 +51,7 @@ export interface TenantFeature {
 }
 
 interface Deps extends SharedDeps {
-  readonly role: TenantRole | undefined;
+  readonly isHosted: boolean;
   readonly features: readonly TenantFeature[];
   readonly featureErrors: FeatureErrors;
   readonly committer: GroupCommitter;
@@ -66,8 +66,8 @@ interface Deps extends SharedDeps {
 
 export class TenantAlertmanager {
   readonly tenant: Tenant;
-  /** The default tenant exists even where it does not run. It then has no role and no alerts. */
-  readonly role: TenantRole | undefined;
+  /** The default tenant exists even where it does not run. It then is empty, and sends nothing. */
+  readonly isHosted: boolean;
   /** Logger and meter add the name of the tenant. */
   readonly parts: AlertmanagerParts &
     Pick<Deps, 'committer' | 'emit' | 'featureErrors' | 'onBroadcast' | 'tenant'>;
@@ -81,10 +81,6 @@ export class TenantAlertmanager {
   readonly receivedSets: Set<Set<Fingerprint>> = new Set();
   /** May change at runtime. Alerts already held are kept, even above a new limit. */
   limits: TenantLimits;
-  /** A feature sets this when it starts, if the installation has cells. */
-  otherCell: OtherCell | undefined;
-  /** The clock by which replicas order the changes of alerts. */
-  readonly changeClock: Pick<Deps['exchange'], 'changeTime' | 'followTime'>;
   /** To be called when something was refused because of the limit. */
   readonly countLimit: (limit: CountedLimit) => void;
   readonly #deps: Deps;
@@ -100,18 +96,17 @@ export class TenantAlertmanager {
     const { settings } = parts;
     const hooks = new TenantHooks(featureErrors.add);
     const schedules = new GroupSchedules(deps);
+    const stay = new Stay(parts.hosting, deps.isHosted);
     this.#deps = deps;
     this.tenant = tenant;
-    this.role = deps.role;
+    this.isHosted = deps.isHosted;
     this.parts = parts;
     this.limits = deps.limits;
     this.hooks = hooks;
-    this.changeClock = deps.exchange;
     const silences = new MeasuredSilences(compileMatcher, { ...parts, ...settings });
     this.log = new ReplicatedLog(new Nflog(settings.nflogEntriesMax), silences, {
       ...parts,
       ...settings,
-      isStandIn: deps.role === 'stand-in',
       report: hooks.report,
     });
     this.records = new ReplicatedRecords(parts);
@@ -132,9 +127,10 @@ export class TenantAlertmanager {
       mode: settings.matcherMode,
       resolveTimeoutMs: () => this.configuration.resolveTimeoutMs,
       isHeartbeat: (labels) => isHeartbeat(labels, this.configuration.watchdogs),
-      mustConfirmTimeouts: () => this.otherCell?.confirmsTimeouts === true,
+      mayMissRepeats: () => parts.hosting?.mayMissRepeats() === true,
+      isArriving: () => parts.hosting?.rowsOf(tenant) !== undefined,
+      stay,
       isClustered: parts.cluster.view().status !== 'disabled',
-      hasCells: parts.hosting !== undefined,
       refused: this.refusedAlerts,
       relabel: deps.relabel,
       clockDispute: deps.clockDispute,
@@ -155,7 +151,9 @@ export class TenantAlertmanager {
       settingsReader: new SettingsReader(parts),
       requestedFlushes: new RequestedFlushes(parts.timers),
       ownEntries: new WeakSet(),
-      otherCell: () => this.otherCell,
+      stay,
+      // A tenant may arrive at any time, and must not flush before its groups have all their alerts.
+      gate: parts.hosting === undefined ? deps.gate : new ReadinessGate(),
       groupsMax: () => this.limits.groups || groupsMax,
       onGroupsFull: () => this.countLimit('groups'),
     };
@@ -190,7 +188,7 @@ export class TenantAlertmanager {
 
   /** Whether notifications may be sent, which means that the log of the peers was merged. */
   get isGateOpen(): boolean {
-    return this.#deps.gate.isOpen;
+    return this.#state.gate.isOpen;
   }
 
   /** No group flushes before this time. */
@@ -230,18 +228,22 @@ export class TenantAlertmanager {
   }
 
   async #release(): Promise<void> {
+    const { gate, stay } = this.#state;
     await releaseRestored(
       this.#state,
       (restored) => this.running.entriesOfRestored(restored),
       (alert) => this.#intake.toInhibitor(this.running.inhibitor, alert),
     );
+    // A stopped dispatcher lacks groups, which features would take for ended ones.
+    if (stay.isOver) return;
     this.hooks.report('regrouped', { groups: this.dispatcher.groups });
+    if (gate !== this.#deps.gate) void this.#deps.gate.opened.then(() => gate.open());
   }
 
   /** Alerts, silences and the log are kept. Groups are created again and keep their schedules. */
   reload(configuration: CheckedConfiguration): void {
     this.#state.schedules.handOver(this.dispatcher, () => {
-      void this.running.end('the configuration was reloaded');
+      void this.#state.stay.track(this.running.end('the configuration was reloaded'));
       const inhibitor = new Inhibitor(configuration.inhibitRules);
       this.#run(configuration, inhibitor);
       // The inhibitor gets all alerts before the dispatcher gets any. Otherwise an inhibited alert could be notified.
@@ -251,8 +253,7 @@ export class TenantAlertmanager {
     if (this.isGateOpen) this.hooks.report('regrouped', { groups: this.dispatcher.groups });
   }
 
-  #run(given: CheckedConfiguration, inhibitor: Inhibitor): void {
-    const configuration = this.role === 'owner' ? given : standInConfiguration(given);
+  #run(configuration: CheckedConfiguration, inhibitor: Inhibitor): void {
     this.#running = new RunningConfiguration(this.#state, configuration, inhibitor);
     this.hooks.report('configured', { configuration });
   }
@@ -287,5 +288,14 @@ export class TenantAlertmanager {
   /** Ends all waits. Waits for attempts in progress, so that deliveries are logged. */
   async stopDispatch(): Promise<void> {
     await this.#running?.end('the alertmanager is stopping, or no longer runs this tenant');
+  }
+
+  /** Stops the tenant while the process goes on. With several clusters, it resolves when the store has all its rows. */
+  async leave(): Promise<void> {
+    await Promise.all([this.#state.stay.end(), this.stopDispatch(), this.alerts.close()]);
+    if (this.parts.hosting === undefined) return;
+    // The last flushes may have changed alerts.
+    await this.alerts.writer.close();
+    await this.parts.committer.flush();
   }
 }

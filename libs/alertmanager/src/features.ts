@@ -10,7 +10,6 @@ import { acksOf, ackStates } from './acks/tenant-acks.ts';
 import { apiV2 } from './api-v2/feature.ts';
 import type { WatchHub } from './api-v2/watch.ts';
 import { cellsFeature, withoutCells } from './cells/feature.ts';
-import { moves } from './cells/move/feature.ts';
 import type { CellParts } from './cells/parts.ts';
 import { clusterCheck } from './cluster-check/feature.ts';
 import { deadLetters } from './dead-letters/feature.ts';
@@ -78,7 +77,7 @@ export function featuresOf({ errors, given, life, parts, watches }: Deps): reado
     explain({ historyOf: histories.of, managedSilencesOf }),
     problems({ views, acksOf, deadLettersOf, factsOf }),
     replays(given.replayThread, attempts),
-    ...(cell === undefined ? [withoutCells] : [cell, moves(partsOf('moves'), cell.cells, deadLettersOf)]),
+    cell ?? withoutCells,
   ];
   return features;
 }

@@ -23,4 +23,3 @@ export * from './endpoints/rule-edits.ts';
 export * from './endpoints/rules.ts';
 export * from './endpoints/scheduler.ts';
 export * from './endpoints/silences.ts';
-export * from './endpoints/tenant-move.ts';

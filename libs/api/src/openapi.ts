@@ -38,9 +38,9 @@ export function operationOf(endpoint: Endpoint): { readonly responses: Readonly<
   const canBeWrong = body !== undefined || parameters.some((each) => each.in === 'query');
   const errors = {
     ...(canBeWrong && { 400: 'The request is invalid.' }),
-    ...(body === undefined
-      ? { 406: 'Accept allows none of the types offered.' }
-      : { 415: 'The body is of another media type.' }),
+    ...(endpoint.method !== 'POST' &&
+      body === undefined && { 406: 'Accept allows none of the types offered.' }),
+    ...(body !== undefined && { 415: 'The body is of another media type.' }),
     ...endpoint.errors,
   };
   const operation = {

@@ -11,6 +11,12 @@ export const json = (value: unknown, status = 200): HttpResponse => ({
 export const failure = (status: number, message: string): HttpResponse =>
   json({ code: status, message }, status);
 
+/** Keeps a `Retry-After` that the response already has. */
+export const withRetryAfter = (response: HttpResponse, seconds: string | undefined): HttpResponse =>
+  seconds === undefined
+    ? response
+    : { ...response, headers: { 'Retry-After': seconds, ...response.headers } };
+
 export const isSuccess = ({ status }: HttpResponse): boolean => status >= 200 && status < 300;
 
 /** The text of an event stream is empty. */

@@ -1,6 +1,5 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { REPORT } from '@tocsin/kernel';
-import type { Placement } from '@tocsin/model';
 import { encodeUtf8 } from '@tocsin/wire';
 import { beforeEach, expect, it } from 'vitest';
 import { json, textOf } from './answers.ts';
@@ -9,21 +8,25 @@ import { TestConsole, type TestServer } from './testing/test-console.ts';
 /** The first letter of an alertmanager's name is its cell. */
 const NAMES = ['a1', 'a2', 'b1', 'b2'];
 let front: TestConsole;
-let revision: number;
-let shop: Omit<Placement, 'version'>;
+/** The revision that each cell has, and the cell of the tenant shop in it. */
+let tables: Record<string, readonly [revision: number, shop: string]>;
 let isTableRefused: boolean;
 
 beforeEach(() => {
   front = new TestConsole(turn);
-  [revision, shop, isTableRefused] = [1, { cell: 'b' }, false];
+  [tables, isTableRefused] = [{ a: [5, 'b'], b: [5, 'b'] }, false];
   for (const name of NAMES) {
-    const server = front.server(name);
-    server.cell = () => ({ name: name.charAt(0), revision });
+    const [server, cell] = [front.server(name), name.charAt(0)];
+    server.cell = () => ({ name: cell, revision: tables[cell]?.[0] ?? 0 });
     server.answer = ({ path }) => {
       if (!path.endsWith('/cells/tenants/table'))
-        return { ...json(name), headers: { [REPORT.applied]: `${name.charAt(0)}1,${name.charAt(0)}2` } };
-      const tenants = [{ tenant: 'shop', version: revision, ...shop }];
-      return isTableRefused ? json('no', 403) : json({ firstCell: 'a', revision, tenants });
+        return { ...json(name), headers: { [REPORT.applied]: `${cell}1,${cell}2` } };
+      const [revision, shop] = tables[cell] ?? [];
+      const tenants = [
+        { tenant: '', cell: 'a' },
+        { tenant: 'shop', cell: shop },
+      ];
+      return isTableRefused ? json('no', 403) : json({ revision, tenants });
     };
   }
 });
@@ -68,12 +71,28 @@ it('does not wait for another cell to confirm a silence', async () => {
   expect(answer.headers).not.toHaveProperty('Tocsin-Not-Applied');
 });
 
-it('follows a move, during which alerts go to both cells and requests to the one that leads', async () => {
+it.each(['up', 'hung', 'down'] as const)(
+  'follows a failover within seconds if the old cell is %s and keeps its table',
+  async (state) => {
+    await start();
+    setState('b', state);
+    tables['a'] = [6, 'a'];
+    await front.world.run(1_500);
+    expect(await reached('POST', '/api/v2/alerts', 'shop')).toBe('a1,a2');
+    expect(await reached('GET', '/api/v2/alerts', 'shop')).toBe('a1,a2');
+  },
+);
+
+it('follows the lower revision of a database that was restored', async () => {
   await start();
-  [revision, shop] = [2, { cell: 'a', move: { from: 'b', to: 'a', step: 'leading' } }];
+  tables = { a: [2, 'a'], b: [2, 'a'] };
   await front.world.run(1_500);
-  expect(await reached('POST', '/api/v2/alerts', 'shop')).toBe('a1,a2,b1,b2');
-  expect(await reached('GET', '/api/v2/alerts', 'shop')).toBe('a1,a2');
+  expect(await reached('POST', '/api/v2/alerts', 'shop')).toBe('a1,a2');
+});
+
+it('sends the requests of a tenant that is not in the table to one cell', async () => {
+  await start();
+  expect(await reached('POST', '/api/v2/alerts', 'new')).toMatch(/^(a1,a2|b1,b2)$/);
 });
 
 it('sends to another cell if the owner refuses connections', async () => {
@@ -83,14 +102,31 @@ it('sends to another cell if the owner refuses connections', async () => {
   expect(await reached('POST', '/api/v2/alerts', 'shop')).toBe('a1,a2');
 });
 
-it.each([
-  ['down', 0],
-  ['hung', 12_000],
-] as const)('passes the same post on to another cell if the owner is suddenly %s', async (state, tookMs) => {
+const REQUESTS = [
+  ['GET', '/api/v2/alerts'],
+  ['POST', '/api/v2/silences'],
+  ['POST', '/api/v2/alerts'],
+] as const;
+
+it.each(REQUESTS)('passes on the 503 and Retry-After of a cell for %s %s', async (method, path) => {
   await start();
-  setState('b', state);
-  expect(await front.request('POST', '/api/v2/alerts', as('shop'))).toMatchObject({ status: 200, tookMs });
+  for (const name of NAMES)
+    front.server(name).answer = () => ({ ...json('cell b is down', 503), headers: { 'Retry-After': '7' } });
+  const answer = await front.request(method, path, as('shop'));
+  expect(answer).toMatchObject({ status: 503, headers: { 'Retry-After': '7' } });
+  expect(textOf(answer)).toContain('cell b is down');
 });
+
+it.each(REQUESTS)(
+  'answers %s %s with 503 and Retry-After if the owner suddenly hangs',
+  async (method, path) => {
+    await start();
+    setState('b', 'hung');
+    const answer = await front.request(method, path, as('shop'));
+    expect(answer).toMatchObject({ status: 503, headers: { 'Retry-After': '5' } });
+    expect(answer.tookMs).toBeLessThan(20_000);
+  },
+);
 
 it.each<[string, TestServer['answer']]>([
   ['slow', () => new Promise(() => undefined)],

@@ -26,7 +26,6 @@ export interface AlertBatch {
   readonly traceparent: string;
   readonly sentAt?: Timestamp | undefined;
   readonly isBehind?: boolean;
-  readonly waitedMs?: number;
 }
 
 const VARINT = 0;
@@ -51,7 +50,7 @@ class BatchReader extends BinaryReader {
   }
 
   batch(): AlertBatch {
-    let [number, tenant, sender, traceparent, isBehind, waitedMs] = [0, '', '', '', false, 0];
+    let [number, tenant, sender, traceparent, isBehind] = [0, '', '', '', false];
     let sentAt: Timestamp | undefined;
     const alerts: WireAlert[] = [];
     const end = this.len;
@@ -64,10 +63,9 @@ class BatchReader extends BinaryReader {
       else if (tag === 5 * 8 + DELIMITED) traceparent = this.#text(end);
       else if (tag === 6 * 8 + DELIMITED) sentAt = this.#time(endOfField(this, end));
       else if (tag === 7 * 8 + VARINT) isBehind = this.bool();
-      else if (tag === 8 * 8 + VARINT) waitedMs = this.#integer();
       else this.#skipField(tag);
     }
-    return { number, tenant, alerts, sender, traceparent, sentAt, isBehind, waitedMs };
+    return { number, tenant, alerts, sender, traceparent, sentAt, isBehind };
   }
 
   #alert(end: number): WireAlert {

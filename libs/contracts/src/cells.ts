@@ -2,20 +2,11 @@
 import type { RpcMethod } from '@tocsin/kernel';
 import { CellService, rpcMethodOf } from '@tocsin/wire';
 
-interface TenantPlacement {
-  readonly tenant: string;
+interface GetCellTableResponse {
   readonly cell: string;
-  readonly version: number;
-  readonly move?: { readonly from: string; readonly to: string; readonly step: 'copying' | 'leading' };
-}
-
-export interface GetCellTableResponse {
-  readonly cell: string;
-  readonly firstCell: string;
   readonly revision: number;
   readonly isUnchanged: boolean;
-  readonly cells: readonly { readonly name: string; readonly addresses: readonly string[] }[];
-  readonly tenants: readonly TenantPlacement[];
+  readonly tenants: readonly { readonly tenant: string; readonly cell: string }[];
 }
 
 export const CellMethods: {

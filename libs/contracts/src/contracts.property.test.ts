@@ -85,7 +85,6 @@ const alertBatch: fc.Arbitrary<AlertBatch> = fc.record({
   sender: text,
   sentAt: maybeTimestamp,
   isBehind: fc.boolean(),
-  waitedMs: int64,
   traceparent: text,
 });
 const ack: fc.Arbitrary<AlertBatchReceipt> = fc.record({

@@ -21,8 +21,6 @@ export interface HttpRequest {
   readonly identity?: Identity;
   /** The IP address of the client, also behind a trusted proxy. */
   readonly address?: string;
-  /** Set by a cell that forwards the request after a pause: how long it may have waited there. */
-  readonly waitedMs?: number;
   /** The audit trail of the server that has received the request. */
   readonly trail?: AuditTrail | undefined;
   /** The alerts for which the caller has the right of the route. Undefined means all alerts. */
@@ -43,6 +41,8 @@ export interface AuditedChange {
   readonly tenant?: string;
   /** Why the action has failed, if the status of the answer does not show that. It must not quote secrets. */
   readonly failure?: string | undefined;
+  /** The call has only asked how far an earlier one has got, so nothing is recorded. */
+  readonly isRepeated?: boolean;
 }
 
 export interface HttpResponse {

@@ -28,6 +28,7 @@ export * from './mail.ts';
 export * from './mqtt.ts';
 export * from './sql.ts';
 export * from './state-store.ts';
+export type * from './lease-store.ts';
 export * from './rule-store.ts';
 export * from './secret-box.ts';
 export * from './edited-texts.ts';

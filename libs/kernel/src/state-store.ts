@@ -13,7 +13,7 @@ export type StateKind =
   | 'unsent-resolve'
   | 'dead-letter'
   | 'record'
-  | 'stand-in';
+  | 'epoch';
 
 export interface StateRow {
   readonly tenant: string;
@@ -30,6 +30,8 @@ export interface StateRow {
   readonly bytes: Uint8Array;
   /** A row that encodes its bytes on demand may offer the text, whose UTF-8 they are. That saves a copy. */
   readonly text?: string;
+  /** With cells, the epoch in which the writer runs the tenant. It is not stored; see `SharedStateStore`. */
+  readonly epoch?: number | undefined;
 }
 
 /**
@@ -63,7 +65,7 @@ export interface StateStore {
   /** Deletes rows, unless a newer version than the given one has been stored. */
   remove(
     kind: StateKind,
-    rows: readonly Pick<StateRow, 'tenant' | 'key' | 'seconds' | 'nanos'>[],
+    rows: readonly Pick<StateRow, 'tenant' | 'key' | 'seconds' | 'nanos' | 'epoch'>[],
   ): Promise<void>;
   /** Deletes expired rows and returns their number. */
   collectGarbage(kind: StateKind, nowMs: number): Promise<number>;
@@ -78,6 +80,17 @@ export interface StateStore {
    */
   readonly unreachable?: string | undefined;
   close(): Promise<void>;
+}
+
+/**
+ * A database that several cells share. `merge` and `remove` leave out each row whose `epoch` is older than the one that
+ * was claimed for its tenant, and carry out the others. Rows without an epoch are never left out.
+ */
+export interface SharedStateStore extends StateStore {
+  /** When this resolves, no write with an older epoch can succeed any more. A claim of an older epoch changes nothing. */
+  claim(tenant: string, epoch: number): Promise<void>;
+  /** Like `load`, but reads only the rows of one tenant. */
+  loadTenant(kind: StateKind, tenant: string, nowMs: number): Promise<readonly StateRow[]>;
 }
 
 /** Like `StateStore.loadPage`, but for any store. One that holds its rows in memory has a single page. */

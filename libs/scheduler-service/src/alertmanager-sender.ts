@@ -195,6 +195,15 @@ export class AlertmanagerSender {
     this.#sendSoon();
   }
 
+  /** Ends the back-off, and sends all current alerts after the waiting ones. */
+  resyncNow(): void {
+    this.#retry?.();
+    this.#retry = this.#lastResyncAt = undefined;
+    this.#failures = Math.min(this.#failures, 1);
+    this.#needsResync = true;
+    this.#sendSoon();
+  }
+
   /** Sends waiting alerts for at most `budgetMs`, then closes the stream. */
   async stop(budgetMs: number): Promise<void> {
     const idle = new Promise<void>((resolve) => (this.#onIdle = resolve));

@@ -2,7 +2,8 @@
  * @module scheduler-service/delivery
  *
  * Sends every alert to every alertmanager of the tenant's cell. The list of alertmanagers may change at any time. A new
- * one gets all current alerts at once instead of waiting for the next resend.
+ * one gets all current alerts at once instead of waiting for the next resend. When the tenant changes its cell, the new
+ * one also gets the resolved alerts that still waited for the old one.
  */
 import type { Cancel, Timers } from '@tocsin/kernel';
 import type { Fingerprint } from '@tocsin/model';
@@ -26,6 +27,7 @@ export class Delivery {
   readonly #cancel: Cancel;
   /** The alertmanagers of all cells at the last change. */
   #known: ReadonlySet<string> = new Set();
+  #cell: string | undefined;
   #cancelReport: Cancel = () => undefined;
 
   constructor(
@@ -144,6 +146,8 @@ export class Delivery {
     const all = new Set(this.#ofAllCells.map(({ target }) => target));
     const isCellAdded = [...links.keys()].some((each) => this.#known.has(each) && !this.#senders.has(each));
     this.#known = all;
+    const cellBefore = this.#cell;
+    this.#cell = this.#directory.cells?.cellOf(this.#deps.settings.tenant);
     // The rules may have forgotten these, and the cell that they wait for may never get them.
     const resolves = isCellAdded ? [...this.#queuedResolves().values()] : [];
     for (const [target, sender] of this.#senders) {
@@ -158,6 +162,8 @@ export class Delivery {
     for (const [target, link] of links) {
       const known = this.#senders.get(target);
       known?.replaceLink(link);
+      // A cell that takes a tenant over may have refused its alerts for a whole lease, or passed them to the old cell.
+      if (this.#cell !== cellBefore) known?.resyncNow();
       if (known !== undefined) continue;
       const sender = new AlertmanagerSender(link, this.#currentAlerts, this.#deps);
       this.#senders.set(target, sender);

@@ -5,7 +5,7 @@
  */
 import { parseArgs } from 'node:util';
 import { nightly } from './nightly.ts';
-import { run, runTwice, type PersonScenario, type RunReport, type Scenario } from './run.ts';
+import { run, runTwice, type AnyScenario, type RunReport } from './run.ts';
 import { scenarios } from './scenarios/scenarios.ts';
 import { addTo, textOf, type Tally } from './tally.ts';
 import { timeline } from './timeline.ts';
@@ -76,7 +76,7 @@ async function play(): Promise<boolean> {
 }
 
 /** With a time limit, all scenarios get the same share. */
-function* runs(): Iterable<readonly [Scenario | PersonScenario, number]> {
+function* runs(): Iterable<readonly [AnyScenario, number]> {
   if (last === Infinity) {
     for (let seed = first; ; seed++) for (const scenario of chosen) yield [scenario, seed];
   }

@@ -5,6 +5,8 @@
  * trace. A seed is therefore a complete bug report.
  */
 import { seededRandom, type Random } from '@tocsin/kernel';
+import { judgeCells } from './cells/judge.ts';
+import { CellStage, type StageOptions } from './cells/stage.ts';
 import { atLeastOnce } from './checkers/at-least-once.ts';
 import { bounded } from './checkers/bounded.ts';
 import type { Checker, Evidence, PlannedSilence, Violation } from './checkers/checker.ts';
@@ -14,7 +16,6 @@ import { exactlyOnce, excuse, duplicatesIn } from './checkers/exactly-once.ts';
 import { informed } from './checkers/informed.ts';
 import { inhibited } from './checkers/inhibited.ts';
 import { latestStart } from './checkers/latest-start.ts';
-import { moved } from './checkers/moved.ts';
 import { watchTraffic } from './checkers/quiet-again.ts';
 import { watchProblems } from './checkers/shown.ts';
 import { silenceObeyed } from './checkers/silence-obeyed.ts';
@@ -42,6 +43,14 @@ export interface PersonScenario extends Named {
   /** The world is also compared with one that lacks `resolve_delay` and `storm_digest`. */
   readonly isCompared?: boolean;
 }
+
+/** Several cells with many tenants. The scenario causes its faults step by step, and `judgeCells` judges it. */
+export interface CellScenario extends Named {
+  readonly stage: StageOptions;
+  play(stage: CellStage, random: Random): Promise<void>;
+}
+
+export type AnyScenario = Scenario | PersonScenario | CellScenario;
 
 export interface Scenario extends Named {
   topology(random: Random): Topology;
@@ -73,7 +82,7 @@ export interface RunReport {
   readonly violations: readonly Violation[];
   /** Number of notifications that arrived. */
   readonly notifications: number;
-  /** Reasons of acceptable duplicates, or the alerts that `compareWithoutRemedies` excuses. */
+  /** Reasons of acceptable duplicates, or what `compareWithoutRemedies` or `judgeCells` excuses. */
   readonly excused: readonly string[];
   readonly hash: string;
   readonly lines: readonly TraceLine[];
@@ -104,14 +113,26 @@ const checkers: readonly Checker[] = [
   latestStart,
 ];
 
-export function run(
-  scenario: Scenario | PersonScenario,
-  seed: number,
-  options: RunOptions = {},
-): Promise<RunReport> {
-  return withoutRealWorld(() =>
-    'script' in scenario ? runForPerson(scenario, seed, options) : runInside(scenario, seed, options),
-  );
+export function run(scenario: AnyScenario, seed: number, options: RunOptions = {}): Promise<RunReport> {
+  return withoutRealWorld(() => {
+    if ('stage' in scenario) return runInCells(scenario, seed);
+    return 'script' in scenario ? runForPerson(scenario, seed, options) : runInside(scenario, seed, options);
+  });
+}
+
+async function runInCells(scenario: CellScenario, seed: number): Promise<RunReport> {
+  const stage = new CellStage(scenario.stage, seed);
+  const { universe, history } = stage;
+  await stage.open();
+  await scenario.play(stage, seededRandom(`${scenario.name} ${seed}`));
+  await stage.close();
+  const { violations, excused } = judgeCells(history, universe.world.now);
+  return {
+    ...reportOf(scenario, seed, universe),
+    violations: [...stage.violations, ...violations, ...failedFeatures(universe)],
+    notifications: history.messages.length,
+    excused,
+  };
 }
 
 async function runForPerson(
@@ -122,7 +143,7 @@ async function runForPerson(
   const script = scenario.script(seededRandom(`${scenario.name} ${seed}`));
   const played = await play(script, seed, sabotage);
   const { universe, story, messages } = played;
-  const violations = [...judge(story, messages), ...moved(script, played), ...failedFeatures(universe)];
+  const violations = [...judge(story, messages), ...failedFeatures(universe)];
   const compared =
     scenario.isCompared === true ? await compareWithoutRemedies(script, seed, played) : undefined;
   violations.push(...(compared?.violations ?? []));
@@ -251,7 +272,7 @@ function expire(universe: Universe, silence: PlannedSilence, id: string): void {
 
 /** C8: the same seed gives the same trace. */
 export async function runTwice(
-  scenario: Scenario | PersonScenario,
+  scenario: AnyScenario,
   seed: number,
   options: RunOptions = {},
 ): Promise<RunReport> {

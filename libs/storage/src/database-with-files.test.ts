@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { AppError, delay, noMeter, VirtualWorld } from '@tocsin/kernel';
-import type { RowCollector, StateStore } from '@tocsin/kernel';
+import type { RowCollector, SharedStateStore, StateStore } from '@tocsin/kernel';
 import { databaseWithFiles } from './database-with-files.ts';
 import { memoryStateStore } from './memory-state-store.ts';
 import { RowTable } from './rows.ts';
@@ -9,7 +9,7 @@ import { listLogger, nodeClock, nodeTimers } from './testing/node-seams.ts';
 
 interface Part extends StateStore {
   /** The rows that it holds. They can be read even when the part is closed or fails. */
-  readonly rows: StateStore;
+  readonly rows: SharedStateStore;
   state: 'works' | 'unreachable' | 'hangs' | 'wrong';
 }
 
@@ -236,4 +236,35 @@ it('finishes a running load when it is closed', async () => {
     return Promise.reject(new AppError('unavailable', 'closed'));
   };
   expect(await keys(store)).toEqual(['a']);
+});
+
+it('passes the epochs of rows and removals on to the database after an outage', async () => {
+  const { store, database, files, unreachable } = aStore();
+  await database.rows.merge('silence', [aRow('kept')]);
+  database.state = 'unreachable';
+  await store.merge('silence', [aRow('old', { epoch: 1 }), aRow('both', { epoch: 1 })]);
+  await store.merge('silence', [aRow('both', { epoch: 2 })]);
+  await store.remove('silence', [aRow('kept', { epoch: 1 })]);
+  await database.rows.claim('', 2);
+  // The files do not store epochs. With cells, they lose the rows of a tenant that has left.
+  await files.rows.remove('silence', [aRow('old'), aRow('both')]);
+  database.state = 'works';
+  await expect.poll(() => unreachable).toEqual([1, 0]);
+  expect(await keys(database.rows)).toEqual(['both', 'kept']);
+});
+
+it('ends an outage although a further row arrives during each write to the database', async () => {
+  const { store, database, unreachable } = aStore();
+  database.state = 'unreachable';
+  await store.merge('silence', [aRow('during')]);
+  const { merge } = database;
+  let count = 0;
+  database.merge = async (kind, rows) => {
+    await delay(nodeTimers, 1);
+    if (unreachable.at(-1) === 1) void store.merge('silence', [aRow(`later ${count++}`)]);
+    await merge(kind, rows);
+  };
+  database.state = 'works';
+  await expect.poll(() => unreachable).toEqual([1, 0]);
+  await expect.poll(() => keys(database.rows)).toHaveLength(count + 1);
 });

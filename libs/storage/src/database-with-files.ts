@@ -21,7 +21,7 @@ import { AppError, delay, loadPageOf, messageOf } from '@tocsin/kernel';
 import type { RowCollector, RowCollectors, Seams, StateKind, StateRow, StateStore } from '@tocsin/kernel';
 import { databaseMetrics } from './database-metrics.ts';
 import { RowTable, compareVersions, rowIdText } from './rows.ts';
-import type { RowId, RowVersion } from './rows.ts';
+import type { Removal } from './rows.ts';
 
 interface DatabaseWithFilesOptions extends Seams {
   readonly database: StateStore;
@@ -57,10 +57,12 @@ class DatabaseWithFiles implements StateStore {
   /** The rows that the database lacks, by kind, tenant and key. */
   readonly #backlog = new Map<StateKind, Map<string, StateRow>>();
   /** Removals that the database has not carried out yet, because it was unreachable. */
-  #removed: { readonly kind: StateKind; readonly rows: readonly (RowId & RowVersion)[] }[] = [];
+  #removed: { readonly kind: StateKind; readonly rows: readonly Removal[] }[] = [];
   /** Set during an outage. Resolves when the database is reachable and has all rows. */
   #outageEnd: Promise<void> | undefined;
   #outageReason: string | undefined;
+  /** The database accepts rows again. New ones go straight to it, or a busy replica would never empty its backlog. */
+  #isCatchingUp = false;
   /** Set when `load` had to work without the database. Resolves when the outage is over. */
   #completeAt: Promise<void> | undefined;
   #startDeadline: number | undefined;
@@ -84,7 +86,7 @@ class DatabaseWithFiles implements StateStore {
   async merge(kind: StateKind, rows: readonly StateRow[]): Promise<void> {
     const { database, files } = this.#options;
     this.#kinds.add(kind);
-    if (this.#outageEnd !== undefined) {
+    if (this.#outageEnd !== undefined && !this.#isCatchingUp) {
       // This must happen first, because the outage may end while the files are written.
       this.#addToBacklog(kind, rows);
       return files.merge(kind, rows);
@@ -187,7 +189,7 @@ class DatabaseWithFiles implements StateStore {
     }
   }
 
-  async remove(kind: StateKind, rows: readonly (RowId & RowVersion)[]): Promise<void> {
+  async remove(kind: StateKind, rows: readonly Removal[]): Promise<void> {
     const { database, files } = this.#options;
     for (const row of rows) {
       const missing = this.#backlog.get(kind)?.get(rowIdText(row));
@@ -276,6 +278,7 @@ class DatabaseWithFiles implements StateStore {
   }
 
   #noteOutage(cause: unknown): void {
+    this.#isCatchingUp = false;
     if (this.#outageEnd !== undefined || this.#isClosed) return;
     this.#setUnreachable(messageOf(cause));
     this.#options.logger.warn(
@@ -311,6 +314,7 @@ class DatabaseWithFiles implements StateStore {
       // At time 0 nothing has expired. So this deletes nothing, but fails if the database does not accept
       // writes.
       await database.collectGarbage('silence', 0);
+      this.#isCatchingUp = true;
       await this.#writeBacklog();
       for (const kind of this.#kinds) {
         if (compared.has(kind)) continue;
@@ -327,10 +331,11 @@ class DatabaseWithFiles implements StateStore {
       await this.#writeBacklog();
     } catch (cause) {
       if (!(cause instanceof AppError)) throw cause;
+      this.#isCatchingUp = false;
       this.#outageReason = cause.message;
       return false;
     }
-    // More rows may have arrived in the meantime.
+    // A write may have failed in the meantime.
     return compared.size === this.#kinds.size && [...this.#backlog.values()].every(({ size }) => size === 0);
   }
 
@@ -378,7 +383,7 @@ class DatabaseWithFiles implements StateStore {
     this.#backlog.set(kind, backlog);
     for (const row of rows) {
       const known = backlog.get(rowIdText(row));
-      if (known === undefined || compareVersions(known, row) < 0) backlog.set(rowIdText(row), row);
+      if (known === undefined || replaces(row, known)) backlog.set(rowIdText(row), row);
     }
   }
 
@@ -428,6 +433,12 @@ class DatabaseWithFiles implements StateStore {
 
 /** With `invalid`, the rows are the problem and not the database. */
 const isOutage = (cause: unknown): boolean => cause instanceof AppError && cause.code !== 'invalid';
+
+/** The database leaves out a row of an earlier epoch, so that must not displace one of a later epoch. */
+const replaces = (row: StateRow, known: StateRow): boolean =>
+  row.epoch !== undefined && known.epoch !== undefined && row.epoch !== known.epoch
+    ? row.epoch > known.epoch
+    : compareVersions(known, row) < 0;
 
 /** Returns those of `rows` that are missing in `known` or have an older version there. */
 function missingIn(known: readonly StateRow[], rows: readonly StateRow[]): readonly StateRow[] {

@@ -1,4 +1,6 @@
 export * from './memory-state-store.ts';
+export { memoryLeaseStore } from './memory-lease-store.ts';
+export { postgresLeaseStoreOn } from './postgres-lease-store.ts';
 export { PostgresDatabase } from './postgres-database.ts';
 export type { PostgresOptions } from './postgres-database.ts';
 export { sqlReader } from './sql-reader.ts';

@@ -42,6 +42,19 @@ export const migrations: readonly Migration[] = [
       COMMENT ON TABLE tocsin_state IS
         'State that survives a restart. The version of a row with the greater (seconds, nanos) wins.';
 
+      CREATE TABLE tocsin_epochs (
+        tenant bytea PRIMARY KEY,
+        epoch  int8  NOT NULL
+      );
+      COMMENT ON TABLE tocsin_epochs IS 'With cells, writes to tocsin_state that carry an older epoch are left out.';
+
+      CREATE TABLE tocsin_leases (
+        name       text COLLATE "C" PRIMARY KEY,
+        text       text NOT NULL,
+        renewed_at timestamptz NOT NULL
+      );
+      COMMENT ON TABLE tocsin_leases IS 'Which cells and replicas are running, by the clock of the database.';
+
       -- Labels are searched by their hashes, because an index cannot hold long labels. PostgreSQL keeps
       -- statistics about the most common elements of an array, so for a common label it uses the index on
       -- time instead.

@@ -7,14 +7,17 @@
  *
  * Rows are always written in the order of their keys, so that two replicas that write the same rows wait
  * for each other instead of deadlocking.
+ *
+ * A write with epochs holds a shared lock on the rows of its tenants in `tocsin_epochs`, and a claim updates
+ * such a row. So either the claim waits until the write is committed, or the write waits and sees the claim.
  */
 import { createHash } from 'node:crypto';
 import { AppError } from '@tocsin/kernel';
-import type { StateKind, StateRow, StateStore } from '@tocsin/kernel';
+import type { SharedStateStore, StateKind, StateRow } from '@tocsin/kernel';
 import { decodeKeyText, encodeKeyText } from './key-text.ts';
-import type { PostgresDatabase, SqlSession, Statement } from './postgres-database.ts';
+import type { PostgresDatabase, SqlSession, SqlValue, Statement } from './postgres-database.ts';
 import { acceptedRows, bytesOf } from './rows.ts';
-import type { RowId, RowVersion } from './rows.ts';
+import type { Removal, RowId } from './rows.ts';
 
 /** The limits of one statement. A larger merge takes several statements in one transaction. */
 const chunkRowsMax = 5_000;
@@ -29,11 +32,24 @@ const garbageChunkRows = 5_000;
  * acknowledged rows are lost. Then one call rejects with `unavailable`, even if another replica has already
  * created the tables again.
  */
-export function postgresStateStoreOn(shared: PostgresDatabase): StateStore {
+export function postgresStateStoreOn(shared: PostgresDatabase): SharedStateStore {
   const database = detectingDataLoss(shared);
   return {
     merge: (kind, rows) => merge(database, kind, rows),
-    load: (kind, nowMs) => database.run(`loading ${kind} rows`, (session) => load(session, kind, nowMs)),
+    load: (kind, nowMs) =>
+      database.run(`loading ${kind} rows`, (session) =>
+        allPages((after) => loadPage(session, kind, nowMs, after)),
+      ),
+    loadTenant: (kind, tenant, nowMs) =>
+      database.run(`loading ${kind} rows`, (session) =>
+        allPages((after) => loadTenantPage(session, kind, tenant, nowMs, after)),
+      ),
+    claim: (tenant, epoch) =>
+      database.run('claiming a tenant', async (session) => {
+        const name = encodeKeyText(tenant);
+        await session.query(firstEpochStatement, [[name]]);
+        await session.query(claimStatement, [name, epoch]);
+      }),
     loadPage: (kind, nowMs, after) =>
       database.run(`loading ${kind} rows`, (session) => loadPage(session, kind, nowMs, after)),
     remove: (kind, rows) => remove(database, kind, rows),
@@ -64,18 +80,71 @@ function detectingDataLoss(database: PostgresDatabase): Database {
   };
 }
 
-const mergeStatement: Statement = {
-  name: 'tocsin_state_merge',
+const firstEpochStatement: Statement = {
+  name: 'tocsin_epoch_first',
   text: `
+    INSERT INTO tocsin_epochs (tenant, epoch) SELECT DISTINCT tenant, 0 FROM unnest($1::bytea[]) AS tenant
+    ORDER BY tenant ON CONFLICT DO NOTHING`,
+};
+const claimStatement: Statement = {
+  name: 'tocsin_epoch_claim',
+  text: 'UPDATE tocsin_epochs SET epoch = $2 WHERE tenant = $1 AND epoch < $2',
+};
+// Otherwise a process that freezes in the middle of a transaction would keep other cells from claiming its tenants.
+const limitIdlingStatement: Statement = {
+  name: '',
+  text: `SET LOCAL idle_in_transaction_session_timeout = '5s'`,
+};
+
+/** The condition for a row of `relation`, whose tenants are $2. The statement must begin with `withClaims`. */
+const hasCurrentEpoch = (relation: string, epochs: string): string => `
+  (${relation}.epoch IS NULL OR (${relation}.tenant, ${relation}.epoch) NOT IN (
+    SELECT writer.tenant, writer.epoch FROM unnest($2::bytea[], ${epochs}::int8[]) AS writer (tenant, epoch)
+    JOIN claims USING (tenant) WHERE writer.epoch < claims.epoch))`;
+const withClaims = `
+  WITH claims AS (SELECT tenant, epoch FROM tocsin_epochs WHERE tenant = ANY ($2::bytea[]) FOR SHARE)`;
+
+/** Two forms of one write. The second one takes the epochs of the rows as an additional value. */
+interface Write {
+  readonly plain: Statement;
+  readonly withEpochs: Statement;
+}
+
+const hasEpoch = ({ row }: Keyed<Removal>): boolean => row.epoch !== undefined;
+
+async function write(
+  session: SqlSession,
+  { plain, withEpochs }: Write,
+  chunk: readonly Keyed<Removal>[],
+  values: readonly SqlValue[],
+): Promise<void> {
+  if (!chunk.some(hasEpoch)) return void (await session.query(plain, values));
+  // Only a row that exists can be locked.
+  const tenants = new Map(chunk.map(({ row, tenant }) => [row.tenant, tenant]));
+  await session.query(firstEpochStatement, [[...tenants.values()]]);
+  await session.query(withEpochs, [...values, chunk.map(({ row }) => row.epoch ?? null)]);
+}
+
+const mergeText = (fresh: string): string => `
     INSERT INTO tocsin_state AS stored (kind, tenant, key, long_key, seconds, nanos, expires_at_ms, bytes)
-    SELECT $1, fresh.* FROM
-      unnest($2::bytea[], $3::bytea[], $4::bytea[], $5::int8[], $6::int4[], $7::int8[], $8::bytea[]) AS fresh
+    SELECT $1, ${fresh}
     ON CONFLICT (kind, tenant, key) DO UPDATE SET
       seconds = excluded.seconds,
       nanos = excluded.nanos,
       expires_at_ms = excluded.expires_at_ms,
       bytes = excluded.bytes
-    WHERE (excluded.seconds, excluded.nanos) > (stored.seconds, stored.nanos)`,
+    WHERE (excluded.seconds, excluded.nanos) > (stored.seconds, stored.nanos)`;
+const mergeArrays = '$2::bytea[], $3::bytea[], $4::bytea[], $5::int8[], $6::int4[], $7::int8[], $8::bytea[]';
+const mergeColumns = 'tenant, key, long_key, seconds, nanos, expires_at_ms, bytes';
+const merging: Write = {
+  plain: { name: 'tocsin_state_merge', text: mergeText(`fresh.* FROM unnest(${mergeArrays}) AS fresh`) },
+  withEpochs: {
+    name: 'tocsin_state_merge_in_epoch',
+    text:
+      withClaims +
+      mergeText(`${mergeColumns} FROM unnest(${mergeArrays}, $9::int8[]) AS fresh (${mergeColumns}, epoch)
+        WHERE ${hasCurrentEpoch('fresh', '$9')}`),
+  },
 };
 
 async function merge(database: Database, kind: StateKind, rows: readonly StateRow[]): Promise<void> {
@@ -83,13 +152,14 @@ async function merge(database: Database, kind: StateKind, rows: readonly StateRo
   const chunks = inChunks(ordered.map((each) => ({ ...each, bytes: bytesOf(each.row) })));
   if (chunks.length === 0) return;
   const writeAll = async (session: SqlSession): Promise<void> => {
-    for (const chunk of chunks) await session.query(mergeStatement, mergeValues(kind, chunk));
+    if (chunks.length > 1 && ordered.some(hasEpoch)) await session.query(limitIdlingStatement, []);
+    for (const chunk of chunks) await write(session, merging, chunk, mergeValues(kind, chunk));
   };
   const doing = `storing ${rows.length} ${kind} rows`;
   await (chunks.length === 1 ? database.run(doing, writeAll) : database.transaction(doing, writeAll));
 }
 
-const mergeValues = (kind: StateKind, chunk: readonly WholeRow[]): Parameters<SqlSession['query']>[1] => [
+const mergeValues = (kind: StateKind, chunk: readonly WholeRow[]): readonly SqlValue[] => [
   kind,
   chunk.map(({ tenant }) => tenant),
   chunk.map(({ key }) => key),
@@ -123,15 +193,21 @@ const loadNextStatement: Statement = {
   name: 'tocsin_state_next_page',
   text: pageText('AND (tenant, key) > ($3, $4)'),
 };
+const loadTenantStatement: Statement = {
+  name: 'tocsin_state_tenant_page',
+  text: pageText('AND tenant = $3 AND key >= $4'),
+};
 
 /**
  * Loads page by page, so that neither the statement timeout nor memory for a single huge result limits the
  * number of rows.
  */
-async function load(session: SqlSession, kind: StateKind, nowMs: number): Promise<readonly StateRow[]> {
+async function allPages(
+  pageAfter: (after: StateRow | undefined) => Promise<readonly StateRow[]>,
+): Promise<readonly StateRow[]> {
   const loaded: StateRow[] = [];
   for (;;) {
-    const page = await loadPage(session, kind, nowMs, loaded.at(-1));
+    const page = await pageAfter(loaded.at(-1));
     if (page.length === 0) return loaded;
     loaded.push(...page);
   }
@@ -151,6 +227,19 @@ async function loadPage(
   return rows.map(asStateRow);
 }
 
+async function loadTenantPage(
+  session: SqlSession,
+  kind: StateKind,
+  tenant: string,
+  nowMs: number,
+  after: StateRow | undefined,
+): Promise<readonly StateRow[]> {
+  // Appending a zero byte gives the next possible key.
+  const from = Buffer.concat(after === undefined ? [] : [keyed(after).key, Buffer.alloc(1)]);
+  const values = [kind, Math.floor(nowMs), encodeKeyText(tenant), from];
+  return (await session.query<StoredRow>(loadTenantStatement, values)).rows.map(asStateRow);
+}
+
 const asStateRow = (stored: StoredRow): StateRow => ({
   tenant: decodeKeyText(stored.tenant),
   key: decodeKeyText(stored.long_key ?? stored.key),
@@ -160,32 +249,41 @@ const asStateRow = (stored: StoredRow): StateRow => ({
   bytes: new Uint8Array(stored.bytes.buffer, stored.bytes.byteOffset, stored.bytes.byteLength),
 });
 
-const removeStatement: Statement = {
-  name: 'tocsin_state_remove',
-  // Rows are locked in the order of their keys, as in merges.
-  text: `
+// Rows are locked in the order of their keys, as in merges.
+const removeText = (named: string, condition = ''): string => `
     DELETE FROM tocsin_state AS stored
     USING (
       SELECT held.tenant, held.key FROM tocsin_state AS held
-      JOIN unnest($2::bytea[], $3::bytea[], $4::int8[], $5::int4[]) AS named (tenant, key, seconds, nanos)
+      JOIN ${named}
         ON held.tenant = named.tenant AND held.key = named.key
-      WHERE held.kind = $1 AND (held.seconds, held.nanos) <= (named.seconds, named.nanos)
+      WHERE held.kind = $1 AND (held.seconds, held.nanos) <= (named.seconds, named.nanos) ${condition}
       ORDER BY held.tenant, held.key FOR UPDATE OF held
     ) AS doomed
-    WHERE stored.kind = $1 AND stored.tenant = doomed.tenant AND stored.key = doomed.key`,
+    WHERE stored.kind = $1 AND stored.tenant = doomed.tenant AND stored.key = doomed.key`;
+const removeArrays = '$2::bytea[], $3::bytea[], $4::int8[], $5::int4[]';
+const removing: Write = {
+  plain: {
+    name: 'tocsin_state_remove',
+    text: removeText(`unnest(${removeArrays}) AS named (tenant, key, seconds, nanos)`),
+  },
+  withEpochs: {
+    name: 'tocsin_state_remove_in_epoch',
+    text:
+      withClaims +
+      removeText(
+        `unnest(${removeArrays}, $6::int8[]) AS named (tenant, key, seconds, nanos, epoch)`,
+        `AND ${hasCurrentEpoch('named', '$6')}`,
+      ),
+  },
 };
 
-async function remove(
-  database: Database,
-  kind: StateKind,
-  rows: readonly (RowId & RowVersion)[],
-): Promise<void> {
+async function remove(database: Database, kind: StateKind, rows: readonly Removal[]): Promise<void> {
   if (rows.length === 0) return;
   const ordered = inKeyOrder(rows);
   await database.run(`forgetting ${rows.length} ${kind} rows`, async (session) => {
     for (let at = 0; at < ordered.length; at += chunkRowsMax) {
       const chunk = ordered.slice(at, at + chunkRowsMax);
-      await session.query(removeStatement, [
+      await write(session, removing, chunk, [
         kind,
         chunk.map(({ tenant }) => tenant),
         chunk.map(({ key }) => key),

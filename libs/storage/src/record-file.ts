@@ -62,7 +62,7 @@ const kindCodes: Readonly<Record<StateKind, number>> = {
   'unsent-resolve': 8,
   'dead-letter': 9,
   record: 10,
-  'stand-in': 11,
+  epoch: 11,
 };
 const kindOfCode = new Map(Object.entries(kindCodes).map(([kind, code]) => [code, kind as StateKind]));
 const codeOf = (kind: StoredKind): number =>

@@ -15,7 +15,7 @@ export const stateKinds: readonly StateKind[] = [
   'unsent-resolve',
   'dead-letter',
   'record',
-  'stand-in',
+  'epoch',
 ];
 
 /**
@@ -38,6 +38,7 @@ const stateRowLimits: {
 
 export type RowVersion = Pick<StateRow, 'seconds' | 'nanos'>;
 export type RowId = Pick<StateRow, 'tenant' | 'key'>;
+export type Removal = RowId & RowVersion & Pick<StateRow, 'epoch'>;
 
 /** Negative when `left` is older. */
 export const compareVersions = (left: RowVersion, right: RowVersion): number =>
@@ -90,6 +91,7 @@ function accept(row: StateRow): StateRow {
     nanos,
     expiresAtMs: Math.max(whole, Number.MIN_SAFE_INTEGER),
     bytes: row.bytes,
+    ...(row.epoch !== undefined && { epoch: row.epoch }),
   };
 }
 

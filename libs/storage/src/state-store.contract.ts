@@ -40,7 +40,7 @@ export const kinds: readonly StateKind[] = [
   'unsent-resolve',
   'dead-letter',
   'record',
-  'stand-in',
+  'epoch',
 ];
 
 export function stateStoreContract(name: string, create: () => Promise<StateStoreHarness>): void {

@@ -4,6 +4,7 @@ export { IDENTITY_HEADER } from './access/forwarded-identity.ts';
 export { accessSettings } from './access/settings.ts';
 export { hashOfToken, newToken } from './access/tokens.ts';
 export { guardPeerCertificates } from './tls/peer-certificate.ts';
+export { isAnyAddress } from './gossip/advertise.ts';
 export { parseListenAddress } from './listen-address.ts';
 export { dialGrpc } from './grpc/client.ts';
 export { grpcLinkCache } from './grpc/kept-links.ts';

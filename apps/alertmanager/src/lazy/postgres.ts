@@ -1,6 +1,7 @@
 export {
   PostgresDatabase,
   postgresAppendOnlyStoreOn,
+  postgresLeaseStoreOn,
   postgresRuleStoreOn,
   postgresStateStoreOn,
 } from '@tocsin/storage';

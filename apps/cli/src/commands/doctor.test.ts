@@ -284,16 +284,7 @@ it.each([
 ])('doctor says why it has not checked a cell: %s', async (why, flags, ofHealth, ofCell) => {
   const health = { hasDatabase: false, schedulers: [], tenants: [], tenantCount: 1, ...ofHealth };
   const others = [{ name: 'two', tenants: 3, ...ofCell }];
-  const cell = {
-    name: 'one',
-    first: 'one',
-    revision: 1,
-    tenants: 1,
-    others,
-    moves: [],
-    standIns: [],
-    cutOff: [],
-  };
+  const cell = { name: 'one', revision: 1, tenants: 1, others, stranded: [] };
   const client = answering({ '/api/v2/tocsin/cluster': { ...BARE_REPORT, cell, health } });
   const { printed } = await ran(['doctor', '--wait=0s', '-ojson', ...flags], { client });
   const { unchecked } = JSON.parse(printed[0] ?? '') as Diagnosis;

@@ -2,67 +2,76 @@ import { AppError } from '@tocsin/kernel';
 import { describe, expect, it } from 'vitest';
 import { ran } from '../testing/run-command.ts';
 
-const usual = {
-  to: 'b',
-  leader: 'a',
-  follower: 'b',
-  isDone: false,
-  waitingFor: [],
-  confirmed: 0,
-  replicas: 4,
-};
+type Answer = readonly string[] | AppError;
 
-/** The last answer is repeated. */
-function move(words: readonly string[], ...answers: (object | AppError)[]): ReturnType<typeof ran> {
+const refused = new AppError('unavailable', 'connection refused');
+const notFound = new AppError('not-found', '404');
+
+/** Each answer is what the replica waits for. The last one is repeated. */
+function run(words: string, answers: Answer[], list: object = notFound): ReturnType<typeof ran> {
   const post = (): Promise<unknown> => {
     const answer = answers.length > 1 ? answers.shift() : answers[0];
-    return answer instanceof AppError ? Promise.reject(answer) : Promise.resolve({ ...usual, ...answer });
+    return answer instanceof AppError ? Promise.reject(answer) : Promise.resolve({ waitingFor: answer });
   };
-  return ran(['tenant', 'move', ...words], { client: { post } });
+  const get = (): Promise<unknown> =>
+    list instanceof AppError ? Promise.reject(list) : Promise.resolve(list);
+  return ran(words.split(' '), { client: { get, post } });
 }
 
 describe('tocsin tenant move', () => {
-  it('shows each step, survives a restart of the replica, and succeeds when the cells have confirmed', async () => {
-    const restart = new AppError('unavailable', 'connection refused');
-    const edit = 'set "version: 3"';
-    const { code, errors, printed } = await move(
-      ['t1', '--to', 'b'],
-      {},
-      restart,
-      { leader: 'b', edit },
-      { isDone: true },
-    );
-    expect([code, printed]).toEqual([0, ['Tenant t1 lives in cell b.']]);
-    expect(errors[0]).toBe(
-      '[######------------------] step 1 of 3: cell b copies, cell a leads (0 of 4 replicas ready)',
-    );
-    expect(errors.join()).toMatch(/connection refused.*step 2 of 3.*safe to edit.*version: 3.*done/s);
+  it('shows each reason once, survives a restart of the replica, and succeeds when nothing is left', async () => {
+    const restart = Array.from({ length: 30 }, () => refused);
+    const answers = [refused, ['a releases t1'], ['a releases t1'], ...restart, []];
+    expect(await run('tenant move t1 --to b', answers)).toMatchObject({
+      code: 0,
+      errors: ['Waiting: connection refused', 'Waiting: a releases t1', 'Waiting: connection refused'],
+      printed: ['Tenant t1 is in cell b, and is pinned there.'],
+    });
   });
 
-  it('fails at the deadline, and says what it waited for and how to go on', async () => {
-    const waitingFor = ['cell b: no answer from am-3'];
-    const { code, errors } = await move(['t1', '--to', 'b', '--deadline', '10s'], { waitingFor });
-    expect([code, errors.length]).toEqual([1, 2]);
-    expect(errors.join()).toMatch(
-      /no answer from am-3.*within 10s. Cells a and b both hold.*--undo.*--force/s,
-    );
+  it('fails at the deadline, and says that the move goes on', async () => {
+    const { code, errors, printed } = await run('tenant move t1 --to b --deadline 10s', [['a releases t1']]);
+    expect([code, printed]).toEqual([1, []]);
+    expect(errors.at(-1)).toMatch(/within 10s. It goes on by itself/);
   });
 
-  it('does not say that the tenant has moved if the deadline passes in step 3', async () => {
-    const { follower: _, ...alone } = usual;
-    const post = (): Promise<unknown> => Promise.resolve({ ...alone, leader: 'b' });
-    const words = ['tenant', 'move', 't1', '--to', 'b', '--deadline', '10s'];
-    const { code, errors } = await ran(words, { client: { post } });
-    expect(code).toBe(1);
-    expect(errors.at(-1)).toMatch(/within 10s. Cell b notifies, but not all replicas have confirmed/);
+  it.each(['2s', '10m'])('does not promise a move if no replica has answered within %s', async (deadline) => {
+    const { code, errors, posted } = await run(`tenant move t1 --to b --deadline ${deadline}`, [refused]);
+    expect([code, errors.at(-1)]).toEqual([1, expect.stringContaining('connection refused')]);
+    expect(posted.length).toBeLessThan(20);
   });
 
-  it('asks to undo only once, because the move is gone before the other cell has let go', async () => {
-    const { posted } = await move(['t1', '--undo'], { to: 'a' }, { to: 'a', isDone: true });
-    expect(posted).toMatchObject([{ tenant: 't1', undo: true }, { to: 'a' }]);
+  it('unpins a tenant', async () => {
+    expect(await run('tenant move t1 --unpin', [[]])).toMatchObject({
+      code: 0,
+      posted: [{ tenant: 't1', to: null }],
+    });
   });
 
-  it.each([[['t1']], [['--to', 'b']], [['t1', '--to', 'b', '--undo']]])('refuses %j', async (words) => {
-    expect((await move(words)).code).toBe(2);
+  it.each(['t1', '--to b', 't1 --to b --unpin', 't1 --to b --deadline 0'])('refuses %s', async (words) => {
+    expect((await run(`tenant move ${words}`, [[]])).code).toBe(2);
+  });
+});
+
+describe('tocsin cell drain', () => {
+  const tenant = { name: 't1', cell: 'b', epoch: 1, movingTo: null, pinnedTo: null, alerts: 0 };
+  const list = { cell: 'a', revision: 3, isCurrent: true, cells: [], tenants: [] };
+
+  it.each([[[]], [notFound]])('waits until the cell is empty or forgotten', async (last) => {
+    expect(await run('cell drain b', [['t1 is in b'], last], list)).toMatchObject({
+      code: 0,
+      asked: expect.arrayContaining(['POST tocsin/cells/b/drain']),
+      printed: ['Cell b has no tenants. You can shut down its replicas now.'],
+    });
+  });
+
+  it.each([
+    ['succeeds for an unknown cell with --if-exists', ' --if-exists', list, 0],
+    ['fails for an unknown cell without --if-exists', '', list, 1],
+    ['fails if the 404 comes from a wrong URL', ' --if-exists', notFound, 1],
+    ['fails if the list may be outdated', ' --if-exists', { ...list, isCurrent: false }, 1],
+    ['fails if a tenant is still in the cell', ' --if-exists', { ...list, tenants: [tenant] }, 1],
+  ])('%s', async (_, flags, answer, code) => {
+    expect((await run(`cell drain b${flags}`, [notFound], answer)).code).toBe(code);
   });
 });

@@ -1,101 +1,120 @@
-/** `tocsin tenant move`: asks a replica for one step after the other. The replica checks whether each is safe. */
-import { postTenantMove, type MoveProgress } from '@tocsin/api';
+/** `tocsin tenant move` and `tocsin cell drain`. The cells do the work, and the commands only ask until it is done. */
+import { getCells, postCellDrain, postTenantMove, type CellProgress } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import { parseGoDurationMs } from '@tocsin/settings';
+import { isNotFound, type AlertmanagerClient } from '../alertmanager-client.ts';
 import { onlyWord } from '../arguments.ts';
 import { call } from '../call-endpoint.ts';
 import { CommandFailure, outputOf, printJson, type Command } from '../command.ts';
+import { printable } from '../output/printable.ts';
 
-const PAUSE_MS = 2_000;
-const BAR_LENGTH = 24;
-/** The three steps, and the check before them. */
-const PHASES = 4;
+type Run = Parameters<Command['run']>;
+
+const PAUSE_MS = 1_000;
+/** A URL that has not answered once in this time is probably wrong. */
+const FIRST_ANSWER_MS = 10_000;
 const REASONS_SHOWN_MAX = 3;
+
+const deadline = { default: '10m', doc: 'stop waiting after this time; --timeout limits each request' };
 
 export const tenantMove: Command = {
   words: 'NAME',
-  summary: 'moves a tenant to another cell, while it keeps notifying',
+  summary: 'moves a tenant to a cell and pins it there, or unpins it',
   details: [
-    'The new cell copies the tenant, then leads, and then the old one lets go. If the command is interrupted, both cells keep the tenant: run it again, or with --undo. The name of the default tenant is "".',
+    'It waits until the cell runs the tenant. If the command is interrupted, the move goes on by itself. A pinned tenant still fails over, and returns when its cell is back. The name of the default tenant is "".',
   ],
   flags: {
     to: { doc: 'the cell that is to have the tenant' },
-    undo: { type: 'boolean', doc: 'return a moving tenant to the cell that it came from' },
-    force: {
-      type: 'boolean',
-      doc: 'go on without replicas that do not answer; what only they have may be lost',
-    },
-    deadline: { default: '10m', doc: 'give up after this time; --timeout limits each request' },
+    unpin: { type: 'boolean', doc: 'leave the tenant where it is, and let balancing move it again' },
+    deadline,
   },
   run: async (args, deps) => {
     const tenant = onlyWord(args, 'expected the name of one tenant');
-    if (args.is('undo') === (args.text('to') !== ''))
-      throw AppError.invalid('expected either --to CELL or --undo');
-    const deadlineMs = parseGoDurationMs(args.text('deadline')) ?? 0;
-    if (deadlineMs <= 0)
-      throw AppError.invalid(`--deadline ${args.text('deadline')}: expected a duration like 10m`);
-    const until = deps.wall() + deadlineMs;
-    const step = (wish: { to: string } | { undo: true }): Promise<MoveProgress> =>
-      call(deps.client(args.text('url')), postTenantMove, {
-        body: { tenant, force: args.is('force'), ...wish },
-      });
-    let progress = await step(args.is('undo') ? { undo: true } : { to: args.text('to') });
-    const { to } = progress;
-    let shown = '';
-    while (!progress.isDone) {
-      const lines = linesOf(progress);
-      if (lines !== shown) deps.printError((shown = lines));
-      if (deps.wall() >= until) throw new CommandFailure(unfinished(progress, args.text('deadline')));
-      await deps.wait(PAUSE_MS);
-      const last: MoveProgress = progress;
-      progress = await step({ to }).catch((error: unknown) => {
-        // A restart of the replica or an outage of the database only delays the move.
-        if (error instanceof AppError && error.isRetryable) return { ...last, waitingFor: [error.message] };
-        throw error;
-      });
-    }
-    if (outputOf(args) === 'json') return printJson(deps, progress);
-    deps.printError(`${bar(1)} done`);
-    deps.print(`${tenant === '' ? 'The default tenant' : `Tenant ${tenant}`} lives in cell ${to}.`);
+    if (args.is('unpin') === (args.text('to') !== ''))
+      throw AppError.invalid('expected either --to CELL or --unpin');
+    const to = args.is('unpin') ? null : args.text('to');
+    await untilDone([args, deps], 'move', (client) => call(client, postTenantMove, { body: { tenant, to } }));
+    if (outputOf(args) === 'json') return printJson(deps, { tenant, pinnedTo: to });
+    const subject = tenant === '' ? 'The default tenant' : `Tenant ${tenant}`;
+    deps.print(
+      to === null ? `${subject} is not pinned.` : `${subject} is in cell ${to}, and is pinned there.`,
+    );
   },
 };
 
-function bar(share: number): string {
-  const filled = Math.floor(share * BAR_LENGTH);
-  return `[${'#'.repeat(filled)}${'-'.repeat(BAR_LENGTH - filled)}]`;
+export const cellDrain: Command = {
+  words: 'NAME',
+  summary: 'moves all tenants out of a cell, so that it can be shut down',
+  details: [
+    'It waits until the cell is empty. If the command is interrupted, the drain goes on by itself. The cell takes no tenant until it restarts, and is forgotten once it is down.',
+  ],
+  flags: { 'if-exists': { type: 'boolean', doc: 'succeed if the cell is unknown' }, deadline },
+  run: async (args, deps) => {
+    const name = onlyWord(args, 'expected the name of one cell');
+    let hasBegun = false;
+    await untilDone([args, deps], 'drain', async (client) => {
+      try {
+        const progress = await call(client, postCellDrain, { name });
+        hasBegun = true;
+        return progress;
+      } catch (error) {
+        // A cell that is down is forgotten as soon as it is empty.
+        if (isNotFound(error) && (hasBegun || args.is('if-exists')) && (await isForgotten(client, name)))
+          return { waitingFor: [] };
+        throw error;
+      }
+    });
+    if (outputOf(args) === 'json') return printJson(deps, { cell: name, isKnown: hasBegun });
+    deps.print(
+      hasBegun
+        ? `Cell ${name} has no tenants. You can shut down its replicas now.`
+        : `Cell ${name} is unknown.`,
+    );
+  },
+};
+
+/** A 404 could also come from a wrong URL, and must not let Helm delete a cell that has tenants. */
+async function isForgotten(client: AlertmanagerClient, name: string): Promise<boolean> {
+  const { cells, isCurrent, tenants } = await call(client, getCells, {});
+  if (!isCurrent) throw new AppError('unavailable', 'the replica cannot reach the database');
+  return !cells.some((cell) => cell.name === name) && !tenants.some(({ cell }) => cell === name);
 }
 
-function phaseOf({ follower, leader, to }: MoveProgress): readonly [phase: number, words: string] {
-  if (follower === undefined)
-    return leader === to
-      ? [3, 'step 3 of 3: the other cell lets go']
-      : [0, `checking cells ${leader} and ${to}`];
-  return leader === to
-    ? [2, `step 2 of 3: cell ${to} leads, cell ${follower} follows`]
-    : [1, `step 1 of 3: cell ${to} copies, cell ${leader} leads`];
+async function untilDone(
+  [args, deps]: Run,
+  what: string,
+  ask: (client: AlertmanagerClient) => Promise<CellProgress>,
+): Promise<void> {
+  const limit = args.text('deadline');
+  const limitMs = parseGoDurationMs(limit) ?? 0;
+  if (limitMs <= 0) throw AppError.invalid(`--deadline ${limit}: expected a duration like 10m`);
+  const startedAt = deps.wall();
+  let hasAnswered = false;
+  let shown = '';
+  for (;;) {
+    let waitingFor: readonly string[];
+    try {
+      ({ waitingFor } = await ask(deps.client(args.text('url'))));
+      hasAnswered = true;
+    } catch (error) {
+      // A restart of the replica or an outage of the database only causes a delay.
+      const isPatient = hasAnswered || deps.wall() - startedAt < Math.min(FIRST_ANSWER_MS, limitMs);
+      if (!(error instanceof AppError && error.isRetryable && isPatient)) throw error;
+      waitingFor = [error.message];
+    }
+    if (waitingFor.length === 0) return;
+    const lines = linesOf(waitingFor);
+    if (lines !== shown) deps.printError((shown = lines));
+    if (hasAnswered && deps.wall() - startedAt >= limitMs)
+      throw new CommandFailure(
+        `the ${what} did not finish within ${limit}. It goes on by itself; run the command again to wait for it`,
+      );
+    await deps.wait(PAUSE_MS);
+  }
 }
 
-function linesOf(progress: MoveProgress): string {
-  const { confirmed, edit, replicas, waitingFor } = progress;
-  const [phase, words] = phaseOf(progress);
-  const share = (phase + confirmed / (replicas + 1)) / PHASES;
-  const hidden = waitingFor.length - REASONS_SHOWN_MAX;
-  return [
-    `${bar(share)} ${words} (${confirmed} of ${replicas} replicas ready)`,
-    ...waitingFor.slice(0, REASONS_SHOWN_MAX).map((reason) => `  ${reason}`),
-    ...(hidden > 0 ? [`  and ${hidden} more`] : []),
-    ...(edit === undefined ? [] : [`  It is safe to edit the table file now, on all replicas: ${edit}`]),
-  ].join('\n');
-}
-
-function unfinished({ follower, leader, to }: MoveProgress, deadline: string): string {
-  const alone =
-    leader === to
-      ? `Cell ${to} notifies, but not all replicas have confirmed that the other cell has let go`
-      : `The tenant still lives in cell ${leader}`;
-  const state =
-    follower === undefined
-      ? `${alone}. Run the command again to continue`
-      : `Cells ${leader} and ${follower} both hold the tenant. Run the command again to continue, or with --undo`;
-  return `the move did not finish within ${deadline}. ${state}. If a replica is lost for good, add --force`;
+function linesOf(waitingFor: readonly string[]): string {
+  const lines = waitingFor.slice(0, REASONS_SHOWN_MAX).map((reason) => `Waiting: ${printable(reason)}`);
+  const hidden = waitingFor.length - lines.length;
+  return [...lines, ...(hidden > 0 ? [`  and ${hidden} more`] : [])].join('\n');
 }

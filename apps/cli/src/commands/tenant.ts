@@ -1,74 +1,35 @@
-/** `tocsin tenant list` and `tocsin cell remove`. */
-import {
-  checkedAnswer,
-  deleteCell,
-  getCells,
-  getCluster,
-  getMe,
-  getOwnStatus,
-  type CellList,
-} from '@tocsin/api';
+/** `tocsin tenant list`. */
+import { checkedAnswer, getCells, getCluster, getMe, getOwnStatus, type CellList } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
-import { cellsOf } from '@tocsin/model';
 import { ifNotFound, type AlertmanagerClient } from '../alertmanager-client.ts';
-import { onlyWord } from '../arguments.ts';
 import { call } from '../call-endpoint.ts';
 import { CommandFailure, outputOf, printJson, type Command } from '../command.ts';
-import { printable, table } from '../output/table.ts';
+import { table } from '../output/table.ts';
 
-type Load = CellList['tenants'][number]['load'];
+type Load = Readonly<Record<'alerts' | 'groups' | 'silences', number>> | undefined;
 
-const LOAD = ['Alerts', 'Groups', 'Silences'];
 const REQUESTS_AT_ONCE = 8;
 
 export const tenantList: Command = {
-  summary: 'shows the tenants with their cells, load and moves',
+  summary: 'shows the tenants with their cells, load and pins',
   details: [
-    'With cells, it needs a role in all tenants. The exit code is 1 if a cell does not answer, because the list then lacks its load.',
+    'With cells, it needs a role in all tenants. The load of a cell is the number of its stored alerts, plus 100 for each tenant.',
   ],
   run: async (args, deps) => {
     const client = deps.client(args.text('url'));
-    const list = await call(client, getCells, {}).catch(ifNotFound);
-    const { cells, tenants } = list ?? {
-      cells: [],
-      tenants: await tenantsWithoutCells(client, args.text('tenant')),
+    const show = (json: object, lines: readonly string[]): void => {
+      if (outputOf(args) === 'json') printJson(deps, json);
+      else for (const line of lines) deps.print(line.trimEnd());
     };
-    if (outputOf(args) === 'json') printJson(deps, list ?? { cells, tenants });
-    else {
-      const lines =
-        list === undefined
-          ? table([
-              ['Tenant', ...LOAD],
-              ...tenants.map(({ load, name }) => [shown(name), ...totalOf([load])]),
-            ])
-          : [...table(tenantRows(list)), '', ...table(cellRows(list))];
-      for (const line of lines) deps.print(line.trimEnd());
+    const list = await call(client, getCells, {}).catch(ifNotFound);
+    if (list === undefined) {
+      const tenants = await tenantsWithoutCells(client, args.text('tenant'));
+      const rows = tenants.map(({ load, name }) => [shown(name), ...countsOf(load)]);
+      return show({ cells: [], tenants }, table([['Tenant', 'Alerts', 'Groups', 'Silences'], ...rows]));
     }
-    const silent = cells.flatMap(({ error, name }) =>
-      error ? `cell ${name} does not answer: ${error}` : [],
-    );
-    if (silent.length > 0) throw new CommandFailure(printable(silent.join('; ')));
-  },
-};
-
-export const cellRemove: Command = {
-  words: 'NAME',
-  summary: 'removes a cell from the table, before it is shut down',
-  details: [
-    'It is refused while the cell has tenants or receives alerts. A replica of the cell that starts afterwards adds it again.',
-  ],
-  flags: { 'if-exists': { type: 'boolean', doc: 'succeed if the cell is not in the table' } },
-  run: async (args, deps) => {
-    const name = onlyWord(args, 'expected the name of one cell');
-    const client = deps.client(args.text('url'));
-    // A 404 could also come from a wrong URL, and must not let Helm delete a cell that has tenants.
-    if (args.is('if-exists')) {
-      const { cells, tenants } = await call(client, getCells, {});
-      if (!cells.some((cell) => cell.name === name) && !tenants.some((each) => cellsOf(each).includes(name)))
-        return deps.print(`Cell ${name} is not in the table.`);
-    }
-    await call(client, deleteCell, { name });
-    deps.print(`Cell ${name} was removed. You can shut down its replicas now.`);
+    show(list, [...table(tenantRows(list)), '', ...table(cellRows(list))]);
+    if (!list.isCurrent)
+      deps.printError('Warning: the replica cannot reach the database, so the list may be outdated');
   },
 };
 
@@ -114,31 +75,24 @@ function ifNoTenant(error: unknown): undefined {
 const shown = (tenant: string): string => (tenant === '' ? '(default)' : tenant);
 
 /** An unknown load is not shown as 0. */
-const totalOf = (loads: readonly Load[]): readonly string[] =>
-  (['alerts', 'groups', 'silences'] as const).map((field) =>
-    loads.length > 0 && loads.every((load) => load === undefined)
-      ? '?'
-      : String(loads.reduce((sum, load) => sum + (load?.[field] ?? 0), 0)),
-  );
+const countsOf = (load: Load): readonly string[] =>
+  [load?.alerts, load?.groups, load?.silences].map((count) => String(count ?? '?'));
 
 const tenantRows = ({ tenants }: CellList): readonly (readonly string[])[] => [
-  ['Tenant', 'Cell', ...LOAD, 'Move'],
-  ...tenants.map(({ cell, load, move, name }) => [
+  ['Tenant', 'Cell', 'Alerts', 'Notes'],
+  ...tenants.map(({ alerts, cell, movingTo, name, pinnedTo }) => [
     shown(name),
-    cell,
-    ...totalOf([load]),
-    move === undefined ? '' : `from ${move.from} to ${move.to}, ${move.step}`,
+    cell ?? '(none)',
+    String(alerts),
+    [movingTo && `moving to ${movingTo}`, pinnedTo && `pinned to ${pinnedTo}`].filter(Boolean).join(', '),
   ]),
 ];
 
-function cellRows({ cells, tenants }: CellList): readonly (readonly string[])[] {
-  const names = new Set([...cells.map(({ name }) => name), ...tenants.map(({ cell }) => cell)]);
-  const rows = [...names].map((name) => {
-    const cell = cells.find((each) => each.name === name);
-    const loads = tenants.filter((each) => each.cell === name).map(({ load }) => load);
-    const state =
-      cell === undefined ? 'never started' : cell.error === undefined ? 'reachable' : 'unreachable';
-    return [name, state, String(loads.length), ...totalOf(loads)];
-  });
-  return [['Cell', 'State', 'Tenants', ...LOAD], ...rows];
-}
+const cellRows = ({ cells, tenants }: CellList): readonly (readonly string[])[] => [
+  ['Cell', 'State', 'Replicas', 'Tenants', 'Load'],
+  ...cells.map(({ addresses, load, name, state }) => [
+    name,
+    state,
+    ...[addresses.length, tenants.filter(({ cell }) => cell === name).length, load].map(String),
+  ]),
+];

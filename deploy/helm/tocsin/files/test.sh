@@ -9,9 +9,9 @@ else
 fi > /tmp/http.yml
 ask() { tocsin "$@" --http.config.file=/tmp/http.yml "--url=$URL"; }
 
-getent ahosts "$ALERTMANAGERS_HOST" |
+echo "$ALERTMANAGER_HOSTS" | xargs getent ahosts |
   awk -v "flag=--url=$ALERTMANAGER_URL" '/STREAM/ { printf flag "\n", ($1 ~ /:/ ? "[" $1 "]" : $1) }' |
-  xargs tocsin doctor --wait=1m --http.config.file=/tmp/http.yml "--url=$URL"
+  xargs tocsin doctor --wait=1m ${NO_SCHEDULERS:+--no-schedulers} --http.config.file=/tmp/http.yml "--url=$URL"
 
 run="run=$(date +%s)"
 ask alert add TocsinTest "$run" "$@" '--annotation=summary="This is a test by helm test. Nothing is broken."'

@@ -50,11 +50,9 @@ This table says how the components differ. Workloads, services and network polic
     {{- end }}
     {{- if $hasCells }}
     - --cell.name=cell-{{ add1 $index }}
-    - --cell.initial=cell-1,{{ rest $cells | join "," }}
-    - --cell.address=dns:///{{ $name }}-{{ $cell }}:9095
     {{- end }}
     {{- if $index }}
-    # A pod can get the IP address that a pod of another cell had. The first cell keeps its label, or it would split.
+    # A pod can get the IP address that a pod of another cell had. A new label would split cell-1 while it restarts.
     - --cluster.label={{ $name }}-{{ $cell }}
     {{- end }}
     {{- if $senders }}

@@ -17,6 +17,15 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/component: {{ last . }}
 {{- end }}
 
+{{/*
+Takes the root context and a program, and selects its pods in all cells. Pods also have this label with one cell, so
+that the one address keeps them while a second cell is added.
+*/}}
+{{- define "tocsin.programLabels" -}}
+{{ include "tocsin.releaseLabels" (first .) }}
+tocsin/program: {{ last . }}
+{{- end }}
+
 {{- define "tocsin.metadata" -}}
 name: {{ include "tocsin.name" (first .) }}-{{ last . }}
 labels: {{- include "tocsin.objectLabels" (list (first .) (include "tocsin.labels" . | fromYaml)) | nindent 2 }}
@@ -41,7 +50,7 @@ others are components of their own, because the selector of the first cannot cha
 {{ toJson $cells }}
 {{- end }}
 
-{{/* This component answers at the one address. */}}
+{{/* This program answers at the one address. */}}
 {{- define "tocsin.front" -}}
 {{ ternary "alertmanager" "console" (eq .Values.mode "alertmanager") }}
 {{- end }}

@@ -6,6 +6,7 @@
 {{- $row := get (include "tocsin.components" $root | fromYaml) $component -}}
 {{- $program := $row.program | default $component -}}
 {{- $values := get $root.Values $program -}}
+{{- $programLabels := include "tocsin.programLabels" (list $root $program) | fromYaml -}}
 {{- $extraArgs := list -}}
 {{- range $values.extraArgs -}}
   {{- /* A further cell has a label of its own. */ -}}
@@ -32,7 +33,7 @@
 {{- end -}}
 
 metadata:
-  labels: {{- include "tocsin.objectLabels" (list $root (include "tocsin.labels" . | fromYaml) $values.podLabels) | nindent 4 }}
+  labels: {{- include "tocsin.objectLabels" (list $root (include "tocsin.labels" . | fromYaml) $programLabels $values.podLabels) | nindent 4 }}
   {{- with $annotations }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
@@ -107,7 +108,7 @@ spec:
         httpGet: { path: {{ quote $row.readyPath }}, port: http }
         periodSeconds: 3
         timeoutSeconds: 3
-      {{- if eq $component (include "tocsin.front" $root) }}
+      {{- if eq $program (include "tocsin.front" $root) }}
       # Load balancers still send requests for a moment after a pod was deleted.
       lifecycle:
         preStop: { exec: { command: [sleep, '5'] } }

@@ -49,7 +49,7 @@
 {{- end }}
 {{- if gt (int .alertmanager.cells) 1 }}
   {{- if not .database.existingSecret }}
-    {{- fail (printf "alertmanager.cells is %v, but database.existingSecret is empty; expected a database for the table of cells" .alertmanager.cells) }}
+    {{- fail (printf "alertmanager.cells is %v, but database.existingSecret is empty; expected a database, which says in which cell each tenant lives" .alertmanager.cells) }}
   {{- end }}
   {{- with regexFind "(?i)cluster.(nats|redis)" $flags }}
     {{- fail (printf "alertmanager.cells is %v, but the alertmanagers have the setting %s, so all cells would merge; expected gossip" $.Values.alertmanager.cells .) }}

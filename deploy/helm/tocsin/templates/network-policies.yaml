@@ -21,7 +21,7 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
     {{- end }}
-    {{- if eq $component (include "tocsin.front" $) }}
+    {{- if eq ($row.program | default $component) (include "tocsin.front" $) }}
     - ports: [{ port: 9093, protocol: TCP }]
       {{- with $.Values.networkPolicy.clients }}
       from: {{- toYaml . | nindent 8 }}

@@ -9,7 +9,7 @@ metadata:
   {{- end }}
 spec:
   type: {{ .Values.service.type }}
-  selector: {{- include "tocsin.labels" (list . (include "tocsin.front" .)) | nindent 4 }}
+  selector: {{- include "tocsin.programLabels" (list . (include "tocsin.front" .)) | nindent 4 }}
   ports:
     - { name: http, port: 9093 }
 {{- range $component, $row := include "tocsin.components" . | fromYaml }}

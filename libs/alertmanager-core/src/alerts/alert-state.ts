@@ -109,7 +109,7 @@ export function afterEndedRow(ended: Alert, alert: Alert): Alert {
 
 /**
  * Returns an ended alert with times that let its row replace the one that says it is firing. That row is newer than the
- * end if its request has waited in a socket, while a peer or a stand-in received the end.
+ * end if its request has waited in a socket, while a peer received the end.
  */
 export function afterFiringRow(firing: Alert, alert: Alert): Alert {
   if (compareInstants(versionWhenOver(alert), firing.updatedAt) > 0) return alert;

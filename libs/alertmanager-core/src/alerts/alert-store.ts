@@ -45,6 +45,7 @@ import { PeerCopies } from './peer-copies.ts';
 import { isPostponed, PostponedTimeouts, statedOf } from './postponed-timeouts.ts';
 import type { RefusedAlerts } from './refused-alerts.ts';
 import { RestoredAlerts } from './restored-alerts.ts';
+import type { Stay } from '../tenants/stay.ts';
 
 /** Senders repeat a refused alert within a few minutes, and comparisons with peers find it within five. */
 const PARTIAL_MS = 10 * 60_000;
@@ -59,8 +60,6 @@ const NO_MEMORY = new AppError(
 );
 /** In a flood, only this many refusals of a batch get an event and count in the log. The metric counts all. */
 const NO_MEMORY_EXPLAINED_MAX = 64;
-/** A cell that has paused for this long may still forward a repeat that was sent before the end. */
-const END_KEPT_MS = 5 * 60_000;
 /** The sender of alerts that this process creates. */
 const OWN_SENDER = 'alertmanager';
 
@@ -100,10 +99,11 @@ interface Deps extends Seams {
   readonly resolveTimeoutMs: () => number;
   /** Whether the timeout of the alert is a signal that must not be delayed. */
   readonly isHeartbeat: (labels: LabelSet) => boolean;
-  readonly mustConfirmTimeouts?: () => boolean;
+  readonly mayMissRepeats?: () => boolean;
+  /** Whether the alerts that are being restored come from another cluster. */
+  readonly isArriving?: () => boolean;
+  readonly stay?: Stay;
   readonly isClustered?: boolean;
-  /** Whether other cells may forward alerts to this one. */
-  readonly hasCells?: boolean;
   readonly refused: RefusedAlerts;
   /** Applies `alert_relabel_configs`. Returns undefined if they drop the alert. */
   readonly relabel: (alert: PostedAlert) => PostedAlert | undefined;
@@ -210,7 +210,8 @@ export class AlertStore {
     held.isStoredOver = restored.isOver;
     held.resendMs = restored.resendMs;
     held.changedAt = restored.changedAt;
-    if (!restored.alert.isTimeout) held.sentEnd = restored.alert.endsAt;
+    // The stored end may be outdated. A later one only casts doubt on the clock after a restart (`RestoredAlerts.keep`).
+    if (!restored.alert.isTimeout && this.#deps.isArriving?.() !== true) held.sentEnd = restored.alert.endsAt;
     this.#hold(held);
     this.restored.add(held, restored);
     return alert;
@@ -234,17 +235,16 @@ export class AlertStore {
 
   /** Stores alerts of this process. Returns those that are invalid with their index and the reason. */
   put(batch: Iterable<PostedAlert>, now: WallMs = this.#deps.clock.wall()): readonly Rejection[] {
-    return this.#put(batch, OWN_SENDER, now, (alert) => alert, 0);
+    return this.#put(batch, OWN_SENDER, now, (alert) => alert);
   }
 
   /**
    * Relabels and stores alerts that other programs have sent. Returns the same as `put`. Each `sender` has reserves of
-   * memory of its own.
-   *
-   * @param waitedMs How long the batch may have waited in the cell that has forwarded it.
+   * memory of its own. Throws AppError `unavailable` if the tenant has left, so that the sender tries again.
    */
-  receive(batch: Iterable<PostedAlert>, sender: string, waitedMs = 0): readonly Rejection[] {
-    return this.#put(batch, sender, this.#deps.clock.wall(), this.#deps.relabel, waitedMs);
+  receive(batch: Iterable<PostedAlert>, sender: string): readonly Rejection[] {
+    this.#deps.stay?.throwIfOver('unavailable');
+    return this.#put(batch, sender, this.#deps.clock.wall(), this.#deps.relabel);
   }
 
   #put(
@@ -252,7 +252,6 @@ export class AlertStore {
     sender: string,
     now: WallMs,
     relabelled: Deps['relabel'],
-    waitedMs: number,
   ): readonly Rejection[] {
     const options: IntakeOptions = {
       now,
@@ -280,7 +279,7 @@ export class AlertStore {
         continue;
       }
       try {
-        const alert = this.#store(intakeAlert(raw, options), raw, sender, now, dispute, waitedMs);
+        const alert = this.#store(intakeAlert(raw, options), raw, sender, now, dispute);
         if (isResolvedAt(alert, now)) resolved++;
         else firing++;
       } catch (error) {
@@ -310,9 +309,8 @@ export class AlertStore {
     sender: string,
     now: WallMs,
     dispute: ClusterClock['dispute'],
-    waitedMs: number,
   ): Alert {
-    const unreadSince = this.timeouts.unreadSince(waitedMs);
+    const { unreadSince } = this.timeouts;
     let held = known?.held instanceof Held ? known.held : this.#held.get(written.labels.fingerprint);
     const isEndCertain = sentAt !== undefined || sender === OWN_SENDER;
     let posted = written;
@@ -328,7 +326,7 @@ export class AlertStore {
       return held.alert;
     if (held !== undefined && this.#outageCopies.isOutdated(posted, held)) return held.alert;
     if (held !== undefined && unreadSince !== undefined && sender !== OWN_SENDER && dispute === undefined) {
-      const message = { written, isEnd: isEndedBySender(posted), isForwarded: waitedMs > 0, unreadSince };
+      const message = { written, isEnd: isEndedBySender(posted), unreadSince };
       if (isOvertaken(message, held)) return held.alert;
     }
     // The sender gets no error. To it, the alert looks accepted.
@@ -342,7 +340,7 @@ export class AlertStore {
     let mayPrecedeEnd = false;
     if (held === undefined) {
       held = this.#add(incoming, sender, known !== undefined);
-      if (isInDoubt) held.alert = this.timeouts.doubt(incoming, now, waitedMs);
+      if (isInDoubt) held.alert = this.timeouts.apply(incoming, now);
     } else {
       const before = held.alert;
       this.restored.confirm(before);
@@ -351,7 +349,7 @@ export class AlertStore {
       const isLateEpisode = isNewAndLate && compareInstants(incoming.endsAt, before.endsAt) > 0;
       held.alert = mergeAlert(before, isLateEpisode ? incoming : stampedAfter(before, incoming), now);
       this.#chargeChange(held, before);
-      if (isInDoubt) held.alert = this.timeouts.doubt(held.alert, now, waitedMs);
+      if (isInDoubt) held.alert = this.timeouts.apply(held.alert, now);
       // A request that has waited has lost a part of its validity.
       else if (!isEndedBySender(incoming))
         held.validMs = Math.max(validMsOf(incoming), unreadSince === undefined ? 0 : held.validMs);
@@ -406,7 +404,7 @@ export class AlertStore {
     return this.#held.get(fingerprint)?.sentAt(validMs) ?? this.#deps.clock.wall();
   }
 
-  /** Whether the last message about the alert was read after a pause, here or in the cell that has forwarded it. */
+  /** Whether the last message about the alert was read after a pause. */
   mayHaveWaited(fingerprint: Fingerprint): boolean {
     return this.#held.get(fingerprint)?.sentBetween !== undefined;
   }
@@ -587,8 +585,6 @@ export class AlertStore {
       const { fingerprint } = held.alert.labels;
       if (!isResolvedAt(held.alert, now) || isNeeded(fingerprint)) continue;
       if (this.#outageCopies.areExpected(held, now) || this.timeouts.mayBeUnread(held.alert)) continue;
-      const isRecentEnd = isEndedBySender(held.alert) && now < msOf(held.alert.endsAt) + END_KEPT_MS;
-      if (isRecentEnd && this.#deps.hasCells === true) continue;
       this.#held.delete(fingerprint);
       this.writer.forget(held);
       this.restored.confirm(held.alert);

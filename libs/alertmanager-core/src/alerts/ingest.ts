@@ -93,7 +93,6 @@ function takeBatch(deps: Deps, batch: AlertBatch): AlertBatchReceipt {
     const rejections = alerts.receive(
       batch.alerts.map((alert) => rawAlert(alert, batch)),
       `scheduler ${batch.sender}`,
-      batch.waitedMs,
     );
     span.set({ 'tocsin.alerts.rejected': rejections.length });
     span.end();

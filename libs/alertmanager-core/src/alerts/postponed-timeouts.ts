@@ -13,8 +13,7 @@
  * API does not say when it was sent. If in doubt, it counts as a firing alert that times out at that end (`asSent`), so
  * the same postponement applies, and people are notified of it even if it is new.
  *
- * While a tenant moves, a repeat may have reached only the other cell. Then every timeout is postponed, without a limit,
- * until that cell has confirmed it.
+ * With cells, repeats also count as late while senders may reach only another cell (`Hosting.mayMissRepeats`).
  *
  * Invariants
  *  - Ends that a sender has stated, and the timeouts of heartbeats, are never postponed.
@@ -39,6 +38,8 @@ const RECOVERY_FACTOR = 4;
 const RECOVERY_MAX_MS = 5 * 60_000;
 /** A scheduler repeats its report every few seconds, but it may be too busy for that. */
 const SCHEDULER_REPORT_MS = 2 * 60_000;
+/** Prometheus repeats an alert within 2 minutes. */
+const NEXT_REPEAT_MS = 150_000;
 /** Alerts are postponed this long before their end, so that they need not be searched before every decision. */
 const LOOK_AHEAD_MS = 2 * TICK_MS;
 
@@ -53,8 +54,8 @@ interface Deps<Held> extends Seams {
   readonly all: () => Iterable<Held>;
   /** Whether the end of the alert must stay as it is, for example because it is a heartbeat. */
   readonly isExempt: (labels: LabelSet) => boolean;
-  /** Whether every timeout waits for `confirmEnd`. */
-  readonly mustConfirmTimeouts?: () => boolean;
+  /** Whether senders may be repeating their alerts to another cluster. */
+  readonly mayMissRepeats?: () => boolean;
   /** Whether the cluster warns about pauses of this process, so that their effects need no second warning. */
   readonly isClustered?: boolean;
   readonly replace: (held: Held, alert: Alert) => void;
@@ -66,6 +67,7 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
   #recoveredAt: MonoMs = -Infinity;
   #schedulerBehindUntil: MonoMs = -Infinity;
   #peerBehindUntil: MonoMs = -Infinity;
+  #elsewhereUntil: MonoMs = -Infinity;
   /** Since when repeats may be late; undefined while they are on time. Earlier ends are real. */
   #since: WallMs | undefined;
   #searchedAt: MonoMs = -Infinity;
@@ -80,6 +82,13 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
       this.#recoveredAt = Math.min(recoveredAt, now + RECOVERY_MAX_MS);
     });
     deps.meter.add(metrics.timeoutsPostponed, 0, {});
+    // The first check follows the restore, which may take long.
+    this.#noteMissedRepeats();
+  }
+
+  #noteMissedRepeats(): void {
+    const { clock, mayMissRepeats } = this.#deps;
+    if (mayMissRepeats?.() === true) this.#elsewhereUntil = clock.mono() + NEXT_REPEAT_MS;
   }
 
   /** Grows with the recent delays of this process, and is 0 if it has had enough CPU time for a while. */
@@ -89,22 +98,19 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
 
   /** For how much longer repeats may be late, in whole milliseconds; 0 if they are on time. */
   get lateForMs(): number {
-    const until = Math.max(this.#recoveredAt, this.#schedulerBehindUntil, this.#peerBehindUntil);
+    const until = Math.max(
+      this.#recoveredAt,
+      this.#schedulerBehindUntil,
+      this.#peerBehindUntil,
+      this.#elsewhereUntil,
+    );
     return Math.max(0, Math.ceil(until - this.#deps.clock.mono()));
   }
 
-  /**
-   * The earliest time at which a request that is read now may have been sent. Undefined without a recent pause.
-   *
-   * @param waitedMs How long it may have waited in the cell that has forwarded it.
-   */
-  unreadSince(waitedMs: number): WallMs | undefined {
-    const ageMs = Math.max(this.#pauses.waitedMs, waitedMs);
-    return ageMs > 0 ? this.#deps.clock.wall() - ageMs : undefined;
-  }
-
-  get #mustConfirm(): boolean {
-    return this.#deps.mustConfirmTimeouts?.() === true;
+  /** The earliest time at which a request that is read now may have been sent. Undefined without a recent pause. */
+  get unreadSince(): WallMs | undefined {
+    const { waitedMs } = this.#pauses;
+    return waitedMs > 0 ? this.#deps.clock.wall() - waitedMs : undefined;
   }
 
   tick(): void {
@@ -122,7 +128,8 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
     const { clock } = this.#deps;
     const now = clock.mono();
     const sinceTickMs = this.#pauses.check();
-    if (this.lateForMs > 0 || this.#mustConfirm) {
+    this.#noteMissedRepeats();
+    if (this.lateForMs > 0) {
       this.#since ??= clock.wall() - sinceTickMs;
       if (now - this.#searchedAt >= TICK_MS) this.#search();
     } else if (this.#since !== undefined) {
@@ -146,30 +153,20 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
     return this.#postpone(alert, now, -Infinity);
   }
 
-  /** Like `apply`, for a result of `asSent`. Repeats may be late because of the cell in which it has waited for `waitedMs`. */
-  doubt(alert: Alert, now: WallMs, waitedMs: number): Alert {
-    return waitedMs > 0 ? this.adopt(alert, now, RECOVERY_FACTOR * waitedMs) : this.apply(alert, now);
-  }
-
   #postpone(alert: Alert, now: WallMs, since: WallMs): Alert {
     const end = msOf(alert.endsAt);
     if (end > now + LOOK_AHEAD_MS || end <= since) return alert;
-    const overdueMs = this.#mustConfirm ? Math.max(0, now - end) : 0;
-    if (end + overdueMs <= now - POSTPONED_MAX_MS) return alert;
+    if (end <= now - POSTPONED_MAX_MS) return alert;
     if (isEndedBySender(alert) || this.#confirmedEnds.has(alert) || this.#deps.isExempt(alert.labels))
       return alert;
     // It is marked as a timeout, so that anything that its sender says next takes precedence.
-    const postponed = {
-      ...alert,
-      endsAt: addMs(alert.endsAt, overdueMs + POSTPONED_MAX_MS),
-      isTimeout: true,
-    };
+    const postponed = { ...alert, endsAt: addMs(alert.endsAt, POSTPONED_MAX_MS), isTimeout: true };
     postponements.set(postponed, { stated: alert, at: now });
-    if (this.lateForMs > 0 || !this.#mustConfirm) this.#deps.meter.add(metrics.timeoutsPostponed, 1, {});
+    this.#deps.meter.add(metrics.timeoutsPostponed, 1, {});
     return postponed;
   }
 
-  /** Keeps this version of an alert from being postponed, because people were notified of its end, or another cell has confirmed it. */
+  /** Keeps this version of an alert from being postponed, because people were notified of its end. */
   confirmEnd(alert: Alert): void {
     this.#confirmedEnds.add(alert);
   }
@@ -229,8 +226,6 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
       let next = held.alert;
       if (stated === next) next = this.apply(stated, now);
       else if (this.#since === undefined || this.#confirmedEnds.has(stated)) next = stated;
-      else if (this.#mustConfirm && msOf(next.endsAt) <= now + LOOK_AHEAD_MS)
-        next = this.#postpone(stated, now, -Infinity);
       else if (msOf(next.endsAt) <= now) next = stated;
       if (next !== stated && msOf(stated.endsAt) <= now) overdue++;
       if (next !== held.alert) replace(held, next);
@@ -241,6 +236,11 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
   #log(alerts: number): void {
     const { clock, isClustered, logger } = this.#deps;
     this.#isLogged = true;
+    if (clock.mono() < this.#elsewhereUntil)
+      return logger.warn(
+        'Alerts were not repeated in time, perhaps because their senders reach only another cell; they keep firing for at most 15 minutes. Check that each sender has the addresses of several cells',
+        { alerts },
+      );
     logger[isClustered === true && this.recoveryMs > 0 ? 'info' : 'warn'](
       'Alerts were not repeated in time; they keep firing for at most 15 minutes. Check the CPU of the service that is behind, and the duration of queries',
       {

@@ -13,8 +13,6 @@
  * A replica without peers follows a jump, because most jumps are corrections or the end of a sleep. But its senders may
  * still have the time from before a jump ahead, so that time is in `dispute` for an hour.
  *
- * All replicas of a cell may be ahead together. So the time of another cell is in `dispute`, too, if it is earlier.
- *
  * Clocks are compared by their origin: the wall time at which the monotonic clock of this process was 0. It stays the
  * same while a clock runs, and does not depend on our own wall clock.
  *
@@ -44,8 +42,6 @@ export class ClusterClock implements Clock {
   #comparedAt: MonoMs = -Infinity;
   /** The origin before the clock jumped ahead while there was no peer to ask. */
   #beforeJump: { readonly origin: WallMs; readonly until: MonoMs } | undefined;
-  /** The origins of the other cells whose time is earlier. */
-  #earlierCells: readonly WallMs[] = [];
   #isLogged = false;
 
   constructor(deps: Deps) {
@@ -68,13 +64,11 @@ export class ClusterClock implements Clock {
 
   /**
    * How far each clock that may be right is ahead of this one, in milliseconds and in rising order. It includes 0.
-   * Undefined unless the replicas disagree and have never had a majority, the clock has jumped ahead without peers,
-   * or another cell has an earlier time.
+   * Undefined unless the replicas disagree and have never had a majority, or the clock has jumped ahead without peers.
    */
   get dispute(): readonly number[] | undefined {
     const own = this.#origin ?? this.#systemOrigin;
-    const inCluster = this.#disputed ?? (this.#beforeJump && [this.#beforeJump.origin]);
-    const origins = this.#earlierCells.length > 0 ? [...(inCluster ?? []), ...this.#earlierCells] : inCluster;
+    const origins = this.#disputed ?? (this.#beforeJump && [this.#beforeJump.origin]);
     const others = origins?.map((origin) => Math.round(origin - own));
     return others && [0, ...others.filter((ms) => Math.abs(ms) > CLOCKS_AGREE_MS)].sort((a, b) => a - b);
   }
@@ -82,10 +76,8 @@ export class ClusterClock implements Clock {
   /**
    * Chooses the time by the latest measurements. To be called every second, and before a new peer is asked or answered.
    * Returns by how many milliseconds the time has stepped forward; usually 0.
-   *
-   * @param timesOfCells The time that each other cell uses now.
    */
-  compare(timesOfCells: readonly WallMs[] = []): number {
+  compare(): number {
     this.wall();
     const before = this.#origin ?? this.#systemOrigin;
     const peers = this.#originsOfPeers();
@@ -95,10 +87,6 @@ export class ClusterClock implements Clock {
       this.#hasAgreed = false;
       this.#rememberJump(before);
     }
-    const own = this.#origin ?? this.#systemOrigin;
-    this.#earlierCells = timesOfCells
-      .map((time) => time - this.mono())
-      .filter((origin) => own - origin > CLOCKS_AGREE_MS);
     this.#log();
     return Math.round((this.#origin ?? this.#systemOrigin) - before);
   }

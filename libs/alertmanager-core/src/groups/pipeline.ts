@@ -112,8 +112,6 @@ export async function runPipeline(
         return batchOf(current, muting.left(current));
       },
     };
-    const arriving = deps.hooks.beforeFlush(atStart.unsuppressed.every(({ isResolved }) => isResolved));
-    if (arriving !== undefined) await arriving;
     const coveredUntil = await deps.hooks.runFlush({ context, batch: atStart, notifier }, () =>
       fanOut(deps, notifier.configuration, context, atStart),
     );

@@ -3,7 +3,8 @@
  *
  * The waits of one notification for the cluster: catching up after a pause, and claims. Nothing else may wait
  * for these, because only here does the time count against the allowance (`alerting/notification/allowance`).
- * When that is used up, the notification is overdue and waits for neither.
+ * When that is used up, the notification is overdue and waits for neither. Even then, a replica that has paused
+ * waits until it knows whether the tenant still runs in its cell.
  */
 import {
   afterOutdatedRequest,
@@ -13,15 +14,19 @@ import {
   nextWaitMs,
   type Allowance,
 } from '@tocsin/alerting';
-import type { LeaseKey } from '@tocsin/cluster';
+import type { ClusterPort, LeaseKey } from '@tocsin/cluster';
 import type { Cancel, Clock, Timers } from '@tocsin/kernel';
-import type { SendingCluster } from '../replication/other-cell.ts';
+import type { Stay } from '../tenants/stay.ts';
 import type { FlushContext } from './flush-context.ts';
+
+/** The part of the cluster that notifications use. */
+export type SendingCluster = Pick<ClusterPort, 'barrier' | 'leases' | 'view'>;
 
 interface Deps {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly cluster: SendingCluster;
+  readonly stay?: Pick<Stay, 'whenConfirmed'>;
 }
 
 export class Coordination {
@@ -58,12 +63,21 @@ export class Coordination {
 
   /**
    * Merges everything that peers have reported. Returns undefined if this replica may decide in the same turn.
-   * Otherwise it had paused, and the promise resolves when it has caught up or is overdue.
+   * Otherwise it had paused, and the promise resolves when it has caught up or is overdue, and the stay of the
+   * tenant is confirmed or over.
    */
   barrier(): Promise<void> | undefined {
     const caughtUp = this.#deps.cluster.barrier();
-    if (caughtUp === undefined || this.isOverdue) return undefined;
-    return this.#withinAllowance(caughtUp);
+    const waiting = caughtUp === undefined || this.isOverdue ? undefined : this.#withinAllowance(caughtUp);
+    const confirmed = this.#deps.stay?.whenConfirmed();
+    return confirmed === undefined ? waiting : this.#untilConfirmed(confirmed, waiting);
+  }
+
+  async #untilConfirmed(confirmed: Promise<void>, waiting: Promise<void> | undefined): Promise<void> {
+    const { clock } = this.#deps;
+    const flushLeftMs = this.#flush.deadline() - clock.wall();
+    await Promise.all([confirmed, waiting]);
+    if (!this.#isRetry) this.#flush.allowUntil(clock.wall() + flushLeftMs);
   }
 
   /** Brings the log up to date for a decision that is checked again before anything is sent. */

@@ -29,7 +29,6 @@ import { msOf, type AlertHash, type ReceiverRef, type Tenant } from '@tocsin/mod
 import { leadOf } from '../clocks/future-entries.ts';
 import type { Emit } from '../emit.ts';
 import type { Hold, MessageContent, TenantHooks } from '../hooks.ts';
-import type { OtherCell } from '../replication/other-cell.ts';
 import type { ReplicatedLog } from '../replication/replicated-log.ts';
 import type { RouteLabels } from '../groups/route-labels.ts';
 import type { Destination } from './destination.ts';
@@ -69,7 +68,6 @@ export interface DraftDeps extends LateAlertDeps {
   readonly isOutdated: (hash: AlertHash) => boolean;
   /** Whether this replica has only a part of the alerts, so that a missing one may still be firing. */
   readonly mayLackAlerts: () => boolean;
-  readonly otherCell: OtherCell | undefined;
   readonly receivers: Pick<ReceiversClient, 'isInProcess'>;
   /** Only set in a replay. Its receivers read no alerts and recognise no duplicates, so a counter replaces the hash. */
   readonly replay?: { readonly nextId: () => string } | undefined;
@@ -153,7 +151,7 @@ export class Draft {
         isIncidentOpen: this.open.length > 0,
         resolved: ends,
         sendResolved: integration.sendResolved,
-        repeatIntervalMs: Math.min(group.route.repeatIntervalMs, deps.hooks.repeatsWithinMs(integration)),
+        repeatIntervalMs: group.route.repeatIntervalMs,
         remindSince: context.remindSince,
         isAcknowledged: hold !== undefined,
         isOutdated: firing.every(deps.isOutdated),
@@ -168,8 +166,6 @@ export class Draft {
     if (isGroupEnd && entry !== undefined && mayBeFromPeer(deps, context, entry))
       this.answer =
         leaveEndToPeer(context, batch, entry, ends.size > 0 || this.isAfterPartialDelivery) ?? this.answer;
-    if (isGroupEnd && this.answer.send && deps.otherCell?.awaitedCell !== undefined)
-      this.answer = { send: false, reason: 'none', isEndHeld: true };
     if (this.#isEndInDoubt || outdated !== undefined || this.answer.isEndHeld === true)
       context.onEndWithheld?.();
     this.heldBy = this.answer.isHeld === true ? hold : undefined;

@@ -40,6 +40,7 @@ import {
 } from '@tocsin/kernel';
 import { sleep } from '../cancel.ts';
 import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
+import type { Stay } from '../tenants/stay.ts';
 import { Coordination } from './coordination.ts';
 import type { Destinations, StormRule } from './destinations.ts';
 import { digestMember } from './digest-member.ts';
@@ -76,6 +77,7 @@ export interface NotifyDeps extends OutcomeDeps {
   /** Returns the settings for a receivers replica. Rejects with AppError if a file cannot be read. */
   readonly readSettings: (integration: IntegrationConfig) => Promise<IntegrationSettings>;
   readonly destinations: Destinations;
+  readonly stay: Stay;
 }
 
 /**
@@ -438,7 +440,7 @@ class NotificationRun {
       coordination: this.#coordination,
       draftNow: () => {
         const draft = this.#draftForDigest(this.wasCollected);
-        return isExcluded() ? undefined : draft;
+        return isExcluded() || this.#deps.stay.isOver ? undefined : draft;
       },
       readSettings: () => this.#readSettings(),
       spanOf: (draft) => this.#spanOf(draft),
@@ -485,11 +487,10 @@ class NotificationRun {
     }
     // It is valid once. After a stall the others must be asked.
     this.#permission = 'must-claim';
-    const caughtUp = this.#decideNow();
-    if (caughtUp === undefined) return;
-    await caughtUp;
-    if (this.#coordination.isOverdue) void this.#decideNow();
-    else this.#advance('claiming', { type: 'stalled' });
+    for (let caughtUp = this.#decideNow(); caughtUp !== undefined; caughtUp = this.#decideNow()) {
+      await caughtUp;
+      if (!this.#coordination.isOverdue) return this.#advance('claiming', { type: 'stalled' });
+    }
   }
 
   #isSentByPeer(): boolean {
@@ -514,6 +515,7 @@ class NotificationRun {
   #decideNow(): Promise<void> | undefined {
     const caughtUp = this.#coordination.barrier();
     if (caughtUp !== undefined) return caughtUp;
+    this.#deps.stay.throwIfOver('cancelled');
     const draft = this.#draftOf(this.#pending.context.alertsNow());
     const finding = !draft.isDue ? 'nothing' : draft.alertsToSend.length > 0 ? 'send' : 'log-end';
     if (finding !== 'nothing') {

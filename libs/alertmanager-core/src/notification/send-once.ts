@@ -40,7 +40,7 @@ export interface SingleMessage extends MessageContent {
 
 /**
  * Makes one attempt. Resolves with undefined if another replica has delivered the message. Rejects with AppError if a
- * secret cannot be read, or if another replica keeps the lease.
+ * secret cannot be read, if another replica keeps the lease, or if the tenant has left.
  */
 export async function sendOnce(
   deps: NotifyDeps,
@@ -52,6 +52,7 @@ export async function sendOnce(
   const settings = await deps.readSettings(integration);
   try {
     await claim(deps, lease);
+    deps.stay.throwIfOver('unavailable');
     const entry = log.nflog.get(groupKey, receiver);
     if (entry !== undefined && msOf(entry.at) >= Math.floor(lastAt)) return undefined;
     const labels = alerts.map((alert) => labelSetOf(alert.labels));
@@ -123,5 +124,6 @@ async function claim(deps: NotifyDeps, lease: LeaseKey): Promise<void> {
       throw new AppError('deadline', 'another replica is still sending this message');
     await delay(timers, CLAIM_PAUSE_MS);
   }
-  await coordination.catchUp();
+  do await coordination.catchUp();
+  while (deps.stay.whenConfirmed() !== undefined);
 }

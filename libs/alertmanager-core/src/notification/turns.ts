@@ -10,8 +10,7 @@ import type { Clock, MonoMs, Timers } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import type { RequestedFlushes } from './requested-flushes.ts';
 import type { Emit } from '../emit.ts';
-import type { OtherCell, SendingCluster } from '../replication/other-cell.ts';
-import type { Coordination } from './coordination.ts';
+import type { Coordination, SendingCluster } from './coordination.ts';
 import { about, type FlushContext } from './flush-context.ts';
 
 interface TurnDeps {
@@ -20,7 +19,6 @@ interface TurnDeps {
   readonly timers: Timers;
   readonly emit: Emit;
   readonly cluster: SendingCluster;
-  readonly otherCell: OtherCell | undefined;
   readonly peerTimeoutMs: number;
   readonly requestedFlushes: Pick<RequestedFlushes, 'isAsked' | 'watch'>;
 }
@@ -111,7 +109,7 @@ const pausedByOthers = ({ cluster }: TurnDeps, key: LeaseKey): MonoMs =>
     );
 
 function turnNow(
-  { clock, cluster, otherCell, peerTimeoutMs, requestedFlushes }: TurnDeps,
+  { clock, cluster, peerTimeoutMs, requestedFlushes }: TurnDeps,
   context: FlushContext,
   key: LeaseKey,
   waited: Waited,
@@ -121,7 +119,7 @@ function turnNow(
   const isRequested = requestedFlushes.isAsked(context.group);
   return turnOf({
     now: clock.mono(),
-    flushedAt: context.flushedAt + (isRequested ? 0 : (otherCell?.behindMs ?? 0)),
+    flushedAt: context.flushedAt,
     earlier: members.slice(0, isRequested ? 0 : position).map(({ name, isTocsin, isAbsent }: Member) => ({
       isAbsent: isTocsin && isAbsent,
       gaveUp: leases.failureOf(name, key),

@@ -311,14 +311,9 @@ export class AlertExchange {
     return this.#recovering;
   }
 
-  /** To be called with the `changeTime` of another replica. */
-  followTime(time: number): void {
+  onMessage(from: string, { time, body }: AlertMessage): void {
     const leadMs = time - Math.floor(this.#deps.systemClock.wall());
     if (leadMs < LEAD_MAX_MS) this.#leadMs = Math.max(this.#leadMs, leadMs);
-  }
-
-  onMessage(from: string, { time, body }: AlertMessage): void {
-    this.followTime(time);
     const peer = this.#peers.get(from) ?? this.#fetching.get(from);
     switch (body.type) {
       case 'held':

@@ -37,7 +37,7 @@ import { stateMetrics } from '../metrics/state-metrics.ts';
 
 /** The default tenant uses the channels of Alertmanager, other tenants those of Grafana. */
 export const nflogChannel = (tenant: Tenant): string => (tenant === '' ? 'nfl' : `notificationlog:${tenant}`);
-export const silencesChannel = (tenant: Tenant): string => (tenant === '' ? 'sil' : `silences:${tenant}`);
+const silencesChannel = (tenant: Tenant): string => (tenant === '' ? 'sil' : `silences:${tenant}`);
 /** Returns the tenant of a channel, or undefined for an unknown one. */
 export function tenantOfChannel(channel: string): Tenant | undefined {
   if (channel === 'nfl' || channel === 'sil' || channel === 'records') return '';
@@ -58,8 +58,6 @@ interface Deps extends Seams {
   readonly onBroadcast?: (channel: string, entry: ChannelEntry) => void;
   readonly committer: GroupCommitter;
   readonly isReplay?: boolean;
-  /** A stand-in sends no ends and logs none. Its entries stay in the cluster, and count if the tenant moves here. */
-  readonly isStandIn?: boolean;
   readonly isLoggingSilences: boolean;
 }
 
@@ -262,7 +260,6 @@ export class ReplicatedLog {
 
   /** Records that a notification was sent, or was not necessary. Peers are informed in the same turn. */
   record(entry: NflogEntry): void {
-    if (this.#deps.isStandIn === true && entry.firing.length === 0) return;
     if (!this.nflog.log(entry) || this.#deps.isReplay === true) return;
     const row = replicatedNflogEntry(entry);
     this.#deps.cluster.broadcast(nflogChannel(this.#deps.tenant), row);
@@ -271,7 +268,6 @@ export class ReplicatedLog {
 
   /** Records an entry that stands for no new notification: it has a later expiry, or lacks alerts that have ended. */
   renew(entry: NflogEntry): void {
-    if (this.#deps.isStandIn === true) return;
     this.#inheritOrigin(entry);
     this.record(entry);
   }

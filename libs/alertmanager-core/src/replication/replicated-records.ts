@@ -144,23 +144,6 @@ export class ReplicatedRecords {
     return true;
   }
 
-  /** Returns the newest version of each record, including deleted ones. Its bytes are created on demand. */
-  *entries(): Generator<ChannelEntry> {
-    for (const [kind, { versions }] of this.#kinds)
-      for (const [key, { value, updatedAt, expiresAt }] of versions)
-        yield {
-          key: `${kind}/${key}`,
-          seconds: updatedAt.seconds,
-          nanos: updatedAt.nanos,
-          expirySeconds: expiresAt.seconds,
-          expiryNanos: expiresAt.nanos,
-          get bytes(): Uint8Array {
-            const json = value === undefined ? '' : JSON.stringify(value);
-            return encodeRecordEntry({ kind, key, json, updatedAt, expiresAt }).bytes;
-          },
-        };
-  }
-
   /** Removes expired records from memory. */
   collectGarbage(): void {
     for (const kind of this.#kinds.values())

@@ -1,17 +1,19 @@
-import type { StateStore, WallMs } from '@tocsin/kernel';
+import type { StateStore } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
-
-/** A stand-in notifies of the alerts that it is given, and does nothing that needs all of them. */
-export type TenantRole = 'owner' | 'stand-in';
 
 /** Decides which tenants run in this cluster, if there are several clusters. */
 export interface Hosting {
   /** Is called with the names of tenants before they are loaded. Never rejects. */
   place(tenants: readonly Tenant[]): Promise<void>;
-  /** Returns undefined if the tenant does not run here. A change takes effect with `Tenants.settle`. */
-  roleOf(tenant: Tenant): TenantRole | undefined;
-  /** Returns the state with which a stand-in starts. */
-  ownersRows(tenant: Tenant): Pick<StateStore, 'load'>;
-  /** Returns the time that each other cluster uses now, as far as it is known. */
-  otherTimes(): readonly WallMs[];
+  /** A change takes effect with `Tenants.settle`. */
+  runs(tenant: Tenant): boolean;
+  /** Returns the state of a tenant that comes from another cluster. Undefined if the store of this replica has it. */
+  rowsOf(tenant: Tenant): Pick<StateStore, 'load'> | undefined;
+  /**
+   * Nothing may be sent before this resolves, because the tenants may have left during a pause. They are stopped by
+   * then. It never rejects, waits a few seconds at most, and is undefined if there was no pause.
+   */
+  whenConfirmed(): Promise<void> | undefined;
+  /** Whether senders may be repeating their alerts to another cluster. Timeouts are then postponed. */
+  mayMissRepeats(): boolean;
 }

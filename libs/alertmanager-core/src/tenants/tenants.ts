@@ -11,7 +11,7 @@
  *  - A tenant gets the entries of its channels before it decides anything.
  */
 import type { ChannelEntry, ClusterHandlers, EntryStamp } from '@tocsin/cluster';
-import { AppError, delay, messageOf, tenantNameError } from '@tocsin/kernel';
+import { AppError, delay, messageOf, tenantNameError, type StateStore } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import { utf8Length } from '@tocsin/wire';
 import {
@@ -25,7 +25,6 @@ import type { AlertmanagerParts } from '../parts.ts';
 import { tenantOfChannel } from '../replication/replicated-log.ts';
 import type { TenantAlertmanager } from '../tenant.ts';
 import { writtenText, type WrittenConfiguration } from '../configuration/written-configuration.ts';
-import type { TenantRole } from './hosting.ts';
 import { StoredByTenant } from './stored-by-tenant.ts';
 import { limitsOfFlags, readTenantLimits, type TenantLimits } from './tenant-limits.ts';
 import { tenantMetrics as metrics } from './tenant-metrics.ts';
@@ -36,8 +35,15 @@ const tenantsMax = 10_000;
 
 export const isTenantName = (name: string): boolean => name === '' || tenantNameError(name) === undefined;
 
-export const roleOf = ({ hosting }: AlertmanagerParts, name: Tenant): TenantRole | undefined =>
-  hosting === undefined ? 'owner' : hosting.roleOf(name);
+export const runsHere = ({ hosting }: AlertmanagerParts, name: Tenant): boolean =>
+  hosting?.runs(name) ?? true;
+
+/** Returns the rows that a new tenant is restored from. */
+export const rowsOf = (
+  { isHosted, parts, tenant }: TenantAlertmanager,
+  stored: StoredByTenant,
+): Pick<StateStore, 'load'> =>
+  isHosted ? (parts.hosting?.rowsOf(tenant) ?? stored.of(tenant)) : { load: () => Promise.resolve([]) };
 
 interface Known {
   /** Absent if the tenant has not had a valid configuration yet, or runs in another cluster. */
@@ -70,7 +76,7 @@ export class Tenants {
   /** The last change of each tenant that is being loaded, started or stopped. */
   readonly #changing = new Map<Tenant, Promise<unknown>>();
   readonly #known = new Map<Tenant, Known>();
-  /** Tenants that were removed and are still finishing their work. */
+  /** Tenants that were removed or stopped, and are still finishing their work. */
   readonly #leaving = new Map<Tenant, Promise<void>>();
   /** The limits as of the last reload. */
   #limitsOf: (tenant: Tenant) => TenantLimits;
@@ -101,8 +107,14 @@ export class Tenants {
     return name === '' || this.#known.has(name);
   }
 
+  /** Whether the tenant has a valid configuration, even if it does not run here. */
+  canRun(name: Tenant): boolean {
+    return name === '' || this.#known.get(name)?.text !== undefined;
+  }
+
   /**
-   * Throws AppError: `not-found` for a tenant that is not configured, `unavailable` for one that cannot run.
+   * Throws AppError: `not-found` for a tenant that is not configured, `unavailable` for one that cannot run. The
+   * default tenant is returned even if it is not hosted, because requests about the replica name no tenant.
    */
   of(name: Tenant): TenantAlertmanager {
     if (name === '') return this.#default;
@@ -147,7 +159,7 @@ export class Tenants {
     return this.#inTurn('', () => Promise.resolve(this.#default.reload(configuration)));
   }
 
-  /** Starts, stops or replaces a tenant if its role has changed. Resolves when that is done. Never rejects. */
+  /** Starts or stops a tenant as `Hosting.runs` says. Resolves when that is done. Never rejects. */
   async settle(name: Tenant): Promise<void> {
     if (!this.#changing.has(name) && this.#isSettled(name)) return;
     await this.#inTurn(name, () => this.#settle(name)).catch((error: unknown) =>
@@ -158,11 +170,16 @@ export class Tenants {
     );
   }
 
+  /** Resolves when a stopped tenant has finished sending, and the store has all its rows. Never rejects. */
+  async whenWritten(name: Tenant): Promise<void> {
+    await this.#leaving.get(name);
+  }
+
   #isSettled(name: Tenant): boolean {
-    const role = roleOf(this.#deps.parts, name);
-    if (name === '') return this.#default.isStarted && this.#default.role === role;
+    const runs = runsHere(this.#deps.parts, name);
+    if (name === '') return this.#default.isStarted && this.#default.isHosted === runs;
     const known = this.#known.get(name);
-    return known?.written === undefined || known.running?.role === role;
+    return known?.written === undefined || (known.running !== undefined) === runs;
   }
 
   async #settle(name: Tenant): Promise<void> {
@@ -179,7 +196,7 @@ export class Tenants {
     if (known?.written === undefined) return;
     this.#stop(name, known.running);
     delete known.running;
-    if (roleOf(parts, name) !== undefined)
+    if (runsHere(parts, name))
       await this.#run(name, known, await this.#check(known.written), this.#limitsOf(name), stored);
   }
 
@@ -263,6 +280,8 @@ export class Tenants {
   ): void => {
     const name = tenantOfChannel(channel);
     const tenant = name === '' ? this.#default : this.#known.get(name ?? '')?.running;
+    // The cluster keeps the entries, and passes them on again when the tenant starts.
+    if (tenant?.isHosted === false) return;
     if (tenant?.log.onEntries(channel, entries, from) === true) return;
     if (tenant?.records.onEntries(channel, entries) === true) return;
     this.#deps.parts.logger.debug('Got entries of an unknown tenant', { channel });
@@ -405,7 +424,7 @@ export class Tenants {
     if (known.running !== undefined) return known.running.reload(configuration);
     const leaving = this.#leaving.get(tenant);
     await leaving;
-    if (roleOf(this.#deps.parts, tenant) === undefined || this.#known.get(tenant) !== known) return;
+    if (!runsHere(this.#deps.parts, tenant) || this.#known.get(tenant) !== known) return;
     // The state was read before the previous instance of this tenant had written everything.
     const state = leaving === undefined ? stored : new StoredByTenant(this.#deps.parts.store);
     const created = this.#deps.create(tenant, limits);
@@ -425,9 +444,7 @@ export class Tenants {
     configuration: CheckedConfiguration,
     stored: StoredByTenant,
   ): Promise<void> {
-    const { role, tenant } = created;
-    const rows = role === 'owner' ? undefined : this.#deps.parts.hosting?.ownersRows(tenant);
-    await created.restore(rows ?? stored.of(tenant), configuration);
+    await created.restore(rowsOf(created, stored), configuration);
     if (this.#isReleased) this.#releaseLate(created);
   }
 
@@ -457,9 +474,9 @@ export class Tenants {
     for (const gauge of [metrics.alerts, metrics.groups, metrics.silences])
       parts.meter.remove(gauge, { tenant: name });
     this.#deps.onGone(running);
-    const left = Promise.all([running.stopDispatch(), running.alerts.close()])
+    const left: Promise<void> = Promise.all([running.leave(), this.#leaving.get(name)])
       .catch((error: unknown) => parts.logger.warn('Removing a tenant failed', { err: messageOf(error) }))
-      .then(() => void this.#leaving.delete(name));
+      .then(() => void (this.#leaving.get(name) === left && this.#leaving.delete(name)));
     this.#leaving.set(name, left);
   }
 

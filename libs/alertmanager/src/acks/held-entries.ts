@@ -19,7 +19,7 @@ export function keepHeldEntries(
 }
 
 /** Renews the log entries of a group that would expire before `until`. */
-export function keepEntries(
+function keepEntries(
   { log, parts: { clock }, running }: TenantAlertmanager,
   deadLetters: Pick<DeadLetters, 'openOf'>,
   group: FlushContext['group'],

@@ -44,7 +44,6 @@ export async function postAlerts(
     for (const { index, reason } of tenant.alerts.receive(
       posted.slice(start, start + ALERTS_AT_ONCE),
       sender,
-      request.waitedMs,
     ))
       rejections.push({ index: start + index, reason });
   }

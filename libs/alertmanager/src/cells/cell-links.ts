@@ -6,30 +6,25 @@
  * A cell that hangs or is flooded must cost the others neither time nor memory. So each replica has a limit for calls
  * in progress, and is pinged regularly. While it does not answer the pings, calls to it fail at once.
  */
-import { parseReceiversName, Pauses } from '@tocsin/alertmanager-core';
+import type { Overview } from '@tocsin/alerting';
+import { Pauses } from '@tocsin/alertmanager-core';
 import { readCellInput } from '@tocsin/api';
-import { formatHostPort } from '@tocsin/cluster';
 import { CellMethods } from '@tocsin/contracts';
 import {
   AppError,
   messageOf,
   unary,
-  withTimeout,
-  type Clock,
   type MonoMs,
   type RpcHandler,
   type RpcLink,
   type Seams,
-  type WallMs,
 } from '@tocsin/kernel';
 import type { CellParts } from './parts.ts';
-import type { TableSource } from './table-source.ts';
 
 const DEADLINE_MS = 5_000;
-const FIND_WAIT_MS = 2_000;
 const PROBE_EVERY_MS = 1_000;
-/** The time of a cell that no longer answers counts for this long. */
-const TIME_KEPT_MS = 3_600_000;
+/** A replica that answers is pinged less often. */
+const PING_EVERY_MS = 5_000;
 /** The limit for the calls in progress to one replica. */
 const BYTES_MAX = 32 * 1024 * 1024;
 const BYTES_OF_CALL = 16 * 1024;
@@ -49,16 +44,13 @@ export interface CellMethod<Input, Output> {
   readonly types?: (input: Input) => Output;
 }
 
-/** The answer is the time that the replica uses. */
-export const ping: CellMethod<null, WallMs> = { name: 'ping' };
+export const ping: CellMethod<null, null> = { name: 'ping' };
 
-type Deps = Seams & Pick<CellParts, 'dial' | 'resolve'>;
+type Deps = Seams & Pick<CellParts, 'dial'>;
 
 /** One replica of a cell. */
 export class CellReplica {
   readonly address: string;
-  /** The time that the replica used at its last ping that was answered quickly, and when that was. */
-  measured: { readonly time: WallMs; readonly at: MonoMs } | undefined;
   readonly #deps: Deps;
   readonly #pauses: Pauses;
   #link: RpcLink | undefined;
@@ -112,17 +104,12 @@ export class CellReplica {
     const { clock } = this.#deps;
     if (clock.mono() < this.#probeAt) return;
     this.#probeAt = Infinity;
-    const askedAt = clock.mono();
     const onEnd = (failure: string | undefined): void => {
       this.#failure = failure;
       this.#probeAt = clock.mono() + PROBE_EVERY_MS;
     };
     this.#send(ping.name, 'null', NO_BODY, DEADLINE_MS).then(
-      ({ output }) => {
-        const [time, at] = [Number(output), clock.mono()];
-        if (Number.isFinite(time) && at - askedAt < PROBE_EVERY_MS) this.measured = { time, at };
-        onEnd(undefined);
-      },
+      () => onEnd(undefined),
       // A refused connection costs no time, so calls may try it, and succeed as soon as gRPC has connected again.
       (error: unknown) => {
         if (!(error instanceof AppError) || error.code !== 'deadline') return onEnd(undefined);
@@ -152,20 +139,24 @@ export class CellLinks {
   /** The pauses of this process. It may run none of the tenants whose alerts it forwards, so it needs its own tick. */
   readonly pauses: Pauses;
   readonly #deps: Deps;
-  readonly #source: TableSource;
+  readonly #overview: () => Overview;
   readonly #replicas = new Map<string, CellReplica>();
-  /** The last successful lookup of each DNS name, because an outage of DNS must not stop forwarding. */
-  readonly #found = new Map<string, readonly string[]>();
-  readonly #lookups = new Map<string, Promise<void>>();
   readonly #handlers = new Map<string, (input: never, body: Uint8Array) => Promise<CellMessage<unknown>>>();
+  #pingAt: MonoMs = -Infinity;
 
-  constructor(deps: Deps, source: TableSource) {
+  constructor(deps: Deps, overview: () => Overview) {
     this.#deps = deps;
-    this.#source = source;
+    this.#overview = overview;
     this.pauses = new Pauses(deps.clock);
+    this.answer(ping, () => Promise.resolve({ value: null }));
   }
 
-  /** Returns no replicas for a cell that is unknown, or whose name has not been found in DNS yet. */
+  /** Whether a request that is read now may have waited through a pause of this process. */
+  get hasUnreadRequests(): boolean {
+    this.pauses.check();
+    return this.pauses.waitedMs > 0;
+  }
+
   replicasOf(cell: string): readonly CellReplica[] {
     return this.#addressesOf(cell).map((address) => {
       let replica = this.#replicas.get(address);
@@ -173,23 +164,6 @@ export class CellLinks {
         this.#replicas.set(address, (replica = new CellReplica(address, this.#deps, this.pauses)));
       return replica;
     });
-  }
-
-  /**
-   * Like `replicasOf`, but reads the table or DNS first if no replica is known. The cell may have started since the last
-   * read, and a stand-in for a cell that runs sends duplicates. Never rejects, and waits at most 2 seconds.
-   */
-  async findReplicasOf(cell: string): Promise<readonly CellReplica[]> {
-    const find = async (): Promise<void> => {
-      if (!this.#source.table.cells.has(cell)) await this.#source.catchUp();
-      await Promise.all(
-        this.#source.table.cells.get(cell)?.addresses.map((each) => this.#lookUp(each)) ?? [],
-      );
-    };
-    // After a timeout there are still no replicas, and the caller reports that the cell cannot be reached.
-    if (this.#addressesOf(cell).length === 0)
-      await withTimeout(this.#deps.timers, FIND_WAIT_MS, `cell ${cell}`, find()).catch(() => undefined);
-    return this.replicasOf(cell);
   }
 
   /**
@@ -206,7 +180,7 @@ export class CellLinks {
     }: { readonly deadlineMs?: number; readonly isRepeatable?: boolean } = {},
   ): Promise<Required<CellMessage<Output>> & { readonly replica: CellReplica }> {
     let failure: unknown = new AppError('unavailable', `no replica of cell ${cell} is known`);
-    for (const replica of await this.findReplicasOf(cell)) {
+    for (const replica of this.replicasOf(cell)) {
       try {
         return { replica, ...(await replica.call(method, message, deadlineMs)) };
       } catch (error) {
@@ -219,28 +193,6 @@ export class CellLinks {
       }
     }
     throw failure;
-  }
-
-  /**
-   * Pings all replicas of a cell. Resolves with how far the time of the first that answers is ahead of `clock` at
-   * least, in milliseconds. That is negative if it is behind, and 0 if unknown. Rejects with AggregateError.
-   */
-  async compareTime(cell: string, clock: Clock): Promise<number> {
-    const askedAt = clock.wall();
-    const { value } = await Promise.any(
-      this.replicasOf(cell).map((each) => each.call(ping, { value: null })),
-    );
-    return value === null ? 0 : Math.max(0, value - clock.wall()) + Math.min(0, value - askedAt);
-  }
-
-  /** Returns the time that each other cell uses now, according to the latest ping of one of its replicas. */
-  timesOfOthers(own: string): readonly WallMs[] {
-    const now = this.#deps.clock.mono();
-    return [...this.#source.table.cells.keys()].flatMap((cell) => {
-      const all = cell === own ? [] : this.replicasOf(cell).flatMap(({ measured }) => measured ?? []);
-      const [latest] = all.toSorted((left, right) => right.at - left.at);
-      return latest !== undefined && now - latest.at < TIME_KEPT_MS ? latest.time + now - latest.at : [];
-    });
   }
 
   /** Sets what this replica answers. The handler refuses a call by throwing AppError. */
@@ -260,10 +212,12 @@ export class CellLinks {
     });
   }
 
-  /** Looks up DNS names, closes links that are no longer needed, and pings the others. Never rejects. */
-  async refresh(): Promise<void> {
-    const cells = [...this.#source.table.cells.values()];
-    const used = new Set(cells.flatMap(({ name }) => this.#addressesOf(name)));
+  /** Closes links that are no longer needed, and regularly pings the others. */
+  refresh(): void {
+    const now = this.#deps.clock.mono();
+    if (now < this.#pingAt) return;
+    this.#pingAt = now + PING_EVERY_MS;
+    const used = new Set([...this.#overview().cells.keys()].flatMap((name) => this.#addressesOf(name)));
     for (const [address, replica] of this.#replicas) {
       if (used.has(address)) replica.probe();
       else {
@@ -271,37 +225,20 @@ export class CellLinks {
         this.#replicas.delete(address);
       }
     }
-    await Promise.all(cells.flatMap(({ addresses }) => addresses.map((address) => this.#lookUp(address))));
   }
 
   close(): void {
     for (const replica of this.#replicas.values()) replica.close();
   }
 
+  /** A replica that has crashed and started again has two leases with one address. */
   #addressesOf(cell: string): readonly string[] {
-    const addresses = this.#source.table.cells.get(cell)?.addresses ?? [];
-    return addresses.flatMap((each) =>
-      parseReceiversName(each) === undefined ? each : (this.#found.get(each) ?? []),
-    );
-  }
-
-  async #lookUp(address: string): Promise<void> {
-    const name = parseReceiversName(address);
-    if (name === undefined || this.#lookups.has(address)) return this.#lookups.get(address);
-    const lookup = this.#deps.resolve(name.host).then(
-      (ips) =>
-        void (
-          ips.length > 0 &&
-          this.#found.set(
-            address,
-            ips.map((ip) => formatHostPort(ip, name.port)),
-          )
-        ),
-      (error: unknown) =>
-        this.#deps.logger.debug('Cannot look up a cell', { address, err: messageOf(error) }),
-    );
-    this.#lookups.set(address, lookup);
-    await lookup;
-    this.#lookups.delete(address);
+    return [
+      ...new Set(
+        this.#overview()
+          .cells.get(cell)
+          ?.lastReplicas.flatMap(({ address }) => address || []),
+      ),
+    ];
   }
 }

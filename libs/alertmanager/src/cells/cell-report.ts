@@ -1,80 +1,90 @@
 /** What a replica says about the cells to `tocsin doctor`, and to the console service. */
+import { CELL_LEASE_MS, obstacleOf, type CellState } from '@tocsin/alerting';
 import type { AlertmanagerCore } from '@tocsin/alertmanager-core';
 import { getCellTable } from '@tocsin/api';
-import { CLOCKS_AGREE_MS, type CellReport } from '@tocsin/cluster';
+import type { CellReport } from '@tocsin/cluster';
 import { AppError, hasEverywhere, messageOf } from '@tocsin/kernel';
-import { cellsOf, type Tenant } from '@tocsin/model';
-import { compareUtf8 } from '@tocsin/wire';
+import type { Tenant } from '@tocsin/model';
 import { handle } from '../http/handle.ts';
 import type { V2Route } from '../http/route.ts';
+import { ping } from './cell-links.ts';
 import type { Cells } from './cells.ts';
 
 const LINES_MAX = 100;
 
-type Ping = Pick<CellReport['others'][number], 'aheadMs' | 'error'>;
+export const shownTenant = (tenant: Tenant): string =>
+  tenant === '' ? 'the default tenant' : `tenant ${tenant}`;
 
-const shown = (tenant: Tenant): string => (tenant === '' ? 'the default tenant' : `tenant ${tenant}`);
+/** Such a cell was shut down on purpose. */
+export const isForgotten = ({ isDrained, isUp, tenants }: CellState): boolean =>
+  isDrained && !isUp && tenants.length === 0;
+
+/** Returns why no cell has taken the tenant yet, or nothing if one can. */
+export function obstaclesOf({ overview }: Cells, tenant: Tenant): readonly string[] {
+  const owner = overview.table.tenants.get(tenant)?.cell;
+  const others = [...overview.cells.values()].filter((cell) => cell.name !== owner && !isForgotten(cell));
+  const obstacles = others.flatMap(({ name }) => obstacleOf(overview, name, tenant) ?? []);
+  if (others.length === 0) return ['there is no other cell'];
+  return obstacles.length < others.length ? [] : obstacles;
+}
 
 export class CellReporter {
   readonly #cells: Cells;
-  readonly #core: Pick<AlertmanagerCore, 'parts' | 'tenants'>;
-  /** The result of the last ping of each other cell. */
-  #pings: ReadonlyMap<string, Ping> = new Map();
+  readonly #core: Pick<AlertmanagerCore, 'tenants'>;
+  /** Why each of these cells did not answer the last ping. */
+  #errors: ReadonlyMap<string, string> = new Map();
 
-  constructor(cells: Cells, core: Pick<AlertmanagerCore, 'parts' | 'tenants'>) {
+  constructor(cells: Cells, core: Pick<AlertmanagerCore, 'tenants'>) {
     this.#cells = cells;
     this.#core = core;
   }
 
   /** Pings the other cells. Never rejects. */
   async examine(): Promise<void> {
-    const pings = this.report().others.map(async ({ name }) => {
-      const result = await this.#cells.links.compareTime(name, this.#core.parts.clock).then(
-        (aheadMs): Ping => (Math.abs(aheadMs) > CLOCKS_AGREE_MS ? { aheadMs: Math.round(aheadMs) } : {}),
-        ({ errors: [first = 'no replica is known'] }: AggregateError) => ({ error: messageOf(first) }),
-      );
-      return [name, result] as const;
-    });
-    this.#pings = new Map(await Promise.all(pings));
+    const errors = new Map<string, string>();
+    const pings = this.#others().map(({ name }) =>
+      Promise.any(this.#cells.links.replicasOf(name).map((each) => each.call(ping, { value: null }))).catch(
+        ({ errors: [first = 'no replica is known'] }: AggregateError) => errors.set(name, messageOf(first)),
+      ),
+    );
+    await Promise.all(pings);
+    this.#errors = errors;
   }
 
   report(): CellReport {
-    const { first, name, table } = this.#cells;
-    const { tenants } = this.#core;
-    // A cell of `--cell.initial` has tenants before its first replica has written it into the table.
-    const counts = new Map([...table.cells.keys()].map((cell) => [cell, 0]));
-    const moves: string[] = [];
-    for (const tenant of tenants.names) {
-      const placement = this.#cells.placementOf(tenant);
-      for (const cell of cellsOf(placement)) counts.set(cell, (counts.get(cell) ?? 0) + 1);
-      const { cell, move } = placement;
-      if (move) moves.push(`${shown(tenant)} is moving from ${move.from} to ${move.to}; ${cell} leads`);
-    }
-    const others = [...counts]
-      .filter(([cell]) => cell !== name)
-      .toSorted(([left], [right]) => compareUtf8(left, right))
-      .map(([cell, count]) => ({ name: cell, tenants: count, ...this.#pings.get(cell) }));
-    const standIns = [...tenants.all()]
-      .filter(({ role }) => role === 'stand-in')
-      .map(
-        ({ tenant }) => `notifies for ${shown(tenant)} in place of ${this.#cells.placementOf(tenant).cell}`,
-      );
-    const cutOff = [...tenants.all()].flatMap(({ otherCell, tenant }) => {
-      const cell = otherCell?.awaitedCell;
-      return cell === undefined ? [] : `${shown(tenant)} waits for cell ${cell}, and gets no "resolved"`;
+    const { name, overview, table } = this.#cells;
+    const others = this.#others().map((cell) => {
+      const error = cell.isUp ? this.#errors.get(cell.name) : 'its lease has expired';
+      return { name: cell.name, tenants: cell.tenants.length, ...(error !== undefined && { error }) };
     });
-    return {
-      name,
-      first,
-      revision: table.revision,
-      tenants: counts.get(name) ?? 0,
-      others,
-      moves: moves.slice(0, LINES_MAX),
-      standIns: standIns.slice(0, LINES_MAX),
-      cutOff: cutOff.slice(0, LINES_MAX),
-    };
+    const stranded = this.#core.tenants.names.flatMap((tenant) => {
+      const owner = overview.cells.get(table.tenants.get(tenant)?.cell ?? '');
+      if (owner === undefined)
+        return `${shownTenant(tenant)} has no cell; placing it needs the database, and waits for replicas without --cell.name`;
+      const obstacles =
+        owner.name === name || owner.ageMs < 2 * CELL_LEASE_MS ? [] : obstaclesOf(this.#cells, tenant);
+      return obstacles.length === 0
+        ? []
+        : `${shownTenant(tenant)} is in cell ${owner.name}, which is down, and ${obstacles.join(', and ')}`;
+    });
+    const tenants = overview.cells.get(name)?.tenants.length ?? 0;
+    return { name, revision: table.revision, tenants, others, stranded: stranded.slice(0, LINES_MAX) };
+  }
+
+  /** A cell that is still starting for the first time is left out. */
+  #others(): readonly CellState[] {
+    const { name, overview } = this.#cells;
+    return [...overview.cells.values()].filter(
+      (cell) =>
+        cell.name !== name &&
+        !isForgotten(cell) &&
+        (cell.ageMs < Infinity || (cell.tenants.length > 0 && cell.replicas.length === 0)),
+    );
   }
 }
+
+export const tenantCells = ({ table }: Cells): { tenant: Tenant; cell: string }[] =>
+  [...table.tenants].map(([tenant, { cell }]) => ({ tenant, cell }));
 
 /** `cells` is undefined without `--cell.name`. */
 export const cellTableRoute = (cells: Cells | undefined): V2Route =>
@@ -85,10 +95,5 @@ export const cellTableRoute = (cells: Cells | undefined): V2Route =>
         'permission',
         "the table names all tenants, so this needs a role with tenants: ['*']",
       );
-    const { revision, tenants } = cells.table;
-    return {
-      firstCell: cells.first,
-      revision,
-      tenants: [...tenants].map(([tenant, placement]) => ({ tenant, ...placement })),
-    };
+    return { revision: cells.table.revision, tenants: tenantCells(cells) };
   });

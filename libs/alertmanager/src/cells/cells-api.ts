@@ -1,40 +1,17 @@
-/** Shows the table of cells with the load of each tenant, and removes cells from it. */
-import { requireCell, requireNoTenants, tenantsOfCell } from '@tocsin/alerting';
+/** Shows the cells with their tenants, pins tenants and drains cells. The cells carry out the moves by themselves. */
+import { obstacleOf, type CellState, type Overview } from '@tocsin/alerting';
 import type { AlertmanagerCore } from '@tocsin/alertmanager-core';
-import { deleteCell, getCells, postTenantMove, type CellList } from '@tocsin/api';
-import { AppError, hasEverywhere, messageOf, type HttpRequest, type MonoMs } from '@tocsin/kernel';
-import type { CellTable, Tenant } from '@tocsin/model';
+import { getCells, postCellDrain, postTenantMove, type CellList } from '@tocsin/api';
+import { AppError, hasEverywhere, type HttpRequest } from '@tocsin/kernel';
+import type { Placement, Tenant } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { handle } from '../http/handle.ts';
 import type { V2Route } from '../http/route.ts';
-import { ping, type CellMethod } from './cell-links.ts';
+import { isForgotten, obstaclesOf, shownTenant } from './cell-report.ts';
 import type { Cells } from './cells.ts';
-import { takeStep } from './move/steps.ts';
-import { cellChange, placementChange } from './table-source.ts';
+import { drainChange, placementChange } from './table.ts';
 
-/** Prometheus repeats a firing alert every minute. */
-const QUIET_MS = 5 * 60_000;
-
-type Loads = readonly (readonly [Tenant, NonNullable<CellList['tenants'][number]['load']>])[];
-
-const getLoads: CellMethod<null, Loads> = { name: 'loads' };
-const isReceivingAlerts: CellMethod<null, boolean> = { name: 'is-receiving-alerts' };
-
-const loadsOf = ({ tenants }: AlertmanagerCore): Loads =>
-  [...tenants.all()]
-    .filter(({ role }) => role === 'owner')
-    .map(({ alerts, groupCount, log, tenant }) => [
-      tenant,
-      { alerts: alerts.size, groups: groupCount, silences: log.silences.size },
-    ]);
-
-export function answerOtherCells(core: AlertmanagerCore, { links }: Cells, lastAlertAt: () => MonoMs): void {
-  links.answer(ping, () => Promise.resolve({ value: core.parts.clock.wall() }));
-  links.answer(getLoads, () => Promise.resolve({ value: loadsOf(core) }));
-  links.answer(isReceivingAlerts, () =>
-    Promise.resolve({ value: core.parts.clock.mono() - lastAlertAt() < QUIET_MS }),
-  );
-}
+const SENTENCES_MAX = 5;
 
 /** `given` is undefined without `--cell.name`. */
 export function cellRoutes(core: AlertmanagerCore, given: Cells | undefined): readonly V2Route[] {
@@ -49,88 +26,102 @@ export function cellRoutes(core: AlertmanagerCore, given: Cells | undefined): re
     );
   };
   return [
-    handle(getCells, ({ request }) => listCells(core, cellsFor(request, 'view'))),
-    handle(deleteCell, async ({ input: { name }, request }) => {
-      await removeCell(core, cellsFor(request, 'administer'), name, request.identity?.name ?? '');
-      request.audit?.({ object: name });
+    handle(getCells, async ({ request }) => {
+      const cells = cellsFor(request, 'view');
+      await cells.catchUp();
+      return listCells(core, cells);
     }),
     handle(postTenantMove, async ({ input: { body }, request }) => {
       const cells = cellsFor(request, 'administer');
-      const { tenant } = body;
-      const before = cells.placementOf(tenant);
-      const progress = await takeStep(core, cells, body, request.identity?.name ?? '');
-      const object = `cell ${progress.to}${body.force ? ', by force' : ''}`;
-      request.audit?.({ tenant, object, before, after: cells.placementOf(tenant) });
-      return progress;
+      const { tenant, to } = body;
+      if (!core.tenants.has(tenant))
+        throw new AppError('not-found', `tenant ${JSON.stringify(tenant)} is not configured`);
+      let before: Placement | undefined;
+      await cells.edit(request.identity?.name ?? '', (overview) => {
+        before = overview.table.tenants.get(tenant);
+        if (before === undefined) throw new AppError('unavailable', `${shownTenant(tenant)} has no cell yet`);
+        if (before.pinnedTo === (to ?? undefined)) return [];
+        if (to !== null) requireOpen(requireCell(overview, to));
+        return [placementChange(tenant, { ...before, pinnedTo: to ?? undefined })];
+      });
+      const after = cells.placementOf(tenant);
+      const isRepeated = before?.pinnedTo === (to ?? undefined);
+      request.audit?.({ tenant, object: to === null ? 'no pin' : `cell ${to}`, before, after, isRepeated });
+      return { waitingFor: to === null ? [] : untilIn(cells.overview, to, tenant) };
+    }),
+    handle(postCellDrain, async ({ input: { name }, request }) => {
+      const cells = cellsFor(request, 'administer');
+      let wasDrained = false as boolean;
+      await cells.edit(request.identity?.name ?? '', (overview) => {
+        const cell = requireCell(overview, name);
+        wasDrained = cell.isDrained;
+        if (wasDrained) return [];
+        if (![...overview.cells.values()].some((each) => each !== cell && each.isUp && !each.isDrained))
+          throw new AppError(
+            'conflict',
+            `cell ${name} cannot be drained, because no other cell is up and not drained`,
+          );
+        return [drainChange(name, cell.processIds)];
+      });
+      request.audit?.({ object: name, isRepeated: wasDrained });
+      return { waitingFor: untilEmpty(cells, name) };
     }),
   ];
 }
 
-async function listCells(core: AlertmanagerCore, cells: Cells): Promise<CellList> {
-  const { table } = cells;
-  const answers = await Promise.all(
-    [...table.cells.values()]
-      .toSorted((a, b) => compareUtf8(a.name, b.name))
-      .map(async (cell) => {
-        try {
-          const loads =
-            cell.name === cells.name
-              ? loadsOf(core)
-              : (await cells.links.callAny(cell.name, getLoads, { value: null })).value;
-          return { cell, loads: new Map(loads) };
-        } catch (error) {
-          return { cell: { ...cell, error: messageOf(error) } };
-        }
-      }),
-  );
+function listCells({ tenants }: AlertmanagerCore, { isConfirmed, name, overview, table }: Cells): CellList {
   return {
-    cell: cells.name,
-    firstCell: cells.first,
+    cell: name,
     revision: table.revision,
-    cells: answers.map(({ cell }) => cell),
-    tenants: core.tenants.names.toSorted(compareUtf8).map((name) => {
-      const placement = cells.placementOf(name);
-      const load = answers.find(({ cell }) => cell.name === placement.cell)?.loads?.get(name);
-      return { name, ...placement, ...(load && { load }) };
+    isCurrent: isConfirmed,
+    cells: [...overview.cells.values()]
+      .filter((cell) => !isForgotten(cell))
+      .map((cell) => ({
+        name: cell.name,
+        state: cell.isUp ? (cell.isDrained ? 'drained' : 'up') : 'down',
+        addresses: cell.replicas.flatMap(({ address }) => address || []).sort(compareUtf8),
+        load: cell.load,
+      })),
+    tenants: tenants.names.toSorted(compareUtf8).map((tenant) => {
+      const { cell = null, epoch = 0, movingTo = null, pinnedTo = null } = table.tenants.get(tenant) ?? {};
+      return { name: tenant, cell, epoch, movingTo, pinnedTo, alerts: overview.sizeOf(tenant).alerts };
     }),
   };
 }
 
-async function removeCell(
-  { tenants }: AlertmanagerCore,
-  cells: Cells,
-  name: string,
-  by: string,
-): Promise<void> {
-  const check = (table: CellTable): void => {
-    requireCell(table, name);
-    // The table still has tenants whose configuration was deleted.
-    requireNoTenants(
-      name,
-      tenantsOfCell(table, name).filter((tenant) => tenants.has(tenant)),
-    );
-    if (name === cells.first)
-      throw new AppError(
-        'conflict',
-        `cell ${name} is the first of --cell.initial, which serves tenants that are not in the table`,
-      );
-  };
-  await cells.source.edit(by, (table) => (check(table), []));
-  const replicas = cells.links.replicasOf(name);
-  // A replica that does not answer has been shut down.
-  const answers = await Promise.allSettled(
-    replicas.map((replica) => replica.call(isReceivingAlerts, { value: null })),
+/** Throws AppError `not-found`. */
+function requireCell({ cells }: Overview, name: string): CellState {
+  const cell = cells.get(name);
+  if (cell !== undefined) return cell;
+  throw new AppError(
+    'not-found',
+    `cell ${JSON.stringify(name)} is unknown: expected one of ${[...cells.keys()].join(', ')}. A cell appears when its first replica starts`,
   );
-  const receiving = replicas.filter(
-    (_, index) => answers[index]?.status === 'fulfilled' && answers[index].value.value,
-  );
-  if (receiving.length > 0)
-    throw new AppError(
-      'conflict',
-      `cell ${name} still receives alerts at ${receiving.map(({ address }) => address).join(', ')}. Remove it from the settings of Prometheus and other senders, and wait 5 minutes`,
-    );
-  await cells.source.edit(by, (table) => {
-    check(table);
-    return [cellChange(name), ...tenantsOfCell(table, name).map((tenant) => placementChange(tenant))];
+}
+
+function requireOpen({ isDrained, isUp, name, replicas }: CellState): void {
+  if (isDrained)
+    throw new AppError('conflict', `cell ${name} is drained, and takes no tenant until it restarts`);
+  if (!isUp && replicas.length === 0) throw new AppError('conflict', `cell ${name} is down; start it first`);
+}
+
+function untilIn(overview: Overview, to: string, tenant: Tenant): readonly string[] {
+  const { cell = '', movingTo } = overview.table.tenants.get(tenant) ?? {};
+  if (movingTo !== undefined) return [`cell ${cell} is handing the tenant to cell ${movingTo}`];
+  if (cell !== to) return [obstacleOf(overview, to, tenant) ?? `cell ${to} has not begun the move yet`];
+  return hasStarted(overview, to, tenant) ? [] : [`cell ${to} has not started the tenant yet`];
+}
+
+/** Until a replica of the new cell has started the tenant, its alerts wait. */
+const hasStarted = ({ cells }: Overview, cell: string, tenant: Tenant): boolean =>
+  cells.get(cell)?.running.includes(tenant) === true;
+
+function untilEmpty(cells: Cells, name: string): readonly string[] {
+  const tenants = cells.overview.cells.get(name)?.tenants ?? [];
+  const stuck = tenants.flatMap((tenant) => {
+    const obstacles = obstaclesOf(cells, tenant);
+    return obstacles.length === 0 ? [] : `${shownTenant(tenant)} cannot leave: ${obstacles.join(', and ')}`;
   });
+  const left = `cell ${name} still has ${tenants.length} ${tenants.length === 1 ? 'tenant' : 'tenants'}`;
+  return tenants.length === 0 ? [] : [left, ...stuck.slice(0, SENTENCES_MAX)];
 }

@@ -1,263 +1,388 @@
 /**
  * @module alertmanager/cells/cells
  *
- * What one replica knows of the cells: the table, its own place in it, and links to the other cells. It writes its
- * cell and new tenants into the table, and starts and stops tenants when their placement changes.
+ * One replica's part in the cells. In each round it renews its leases, reads the table, starts and stops tenants
+ * accordingly, and carries out the next step of its cell. Cells tell each other nothing: the database decides.
  *
  * Invariants
- *  - Only `changePlacement` changes the placement of a tenant that has one.
- *  - While the table cannot be written, new tenants live in the first cell, and they stay there afterwards.
- *  - A placement that another cell reports wins if it is newer, so cells agree even without the database. Cells also
- *    ask each other regularly, because one that has missed a whole move gets no call about that tenant. It would let the
- *    alerts time out, and send a false "resolved".
+ *  - A placement changes only by compare-and-set, and each change of the cell raises the epoch.
+ *  - A replica takes an existing tenant only while its reading of the leases is recent and steady.
+ *  - Without the database, nothing changes, except that a tenant that was about to move runs on where it was.
+ *  - After a pause, nothing is sent or accepted until the table has been read, or a few seconds have passed.
  *
  * Why: docs/adr/0180-each-tenant-lives-in-one-cell.md
  */
-import { placementIn, placeTenants, requireCell } from '@tocsin/alerting';
-import { every, type AlertmanagerCore, type AlertmanagerParts } from '@tocsin/alertmanager-core';
-import { inBackground, messageOf, withTimeout, type Cancel } from '@tocsin/kernel';
-import { cellsOf, type CellTable, type Placement, type Tenant } from '@tocsin/model';
-import { CellLinks, type CellMethod } from './cell-links.ts';
+import {
+  isLeaving,
+  nextPlacementStep,
+  overviewOf,
+  placeNewTenants,
+  type CellLeases,
+  type Overview,
+  type PlacementStep,
+} from '@tocsin/alerting';
+import {
+  every,
+  POSTPONED_MAX_MS,
+  type AlertmanagerCore,
+  type AlertmanagerParts,
+} from '@tocsin/alertmanager-core';
+import {
+  AppError,
+  delay,
+  EditedTexts,
+  messageOf,
+  uuidV4,
+  withTimeout,
+  type Cancel,
+  type MonoMs,
+  type RuleChange,
+} from '@tocsin/kernel';
+import type { CellTable, Placement, Tenant } from '@tocsin/model';
+import { CellLinks } from './cell-links.ts';
+import { Leases } from './leases.ts';
+import { OwnTenants } from './own-tenants.ts';
 import type { CellParts } from './parts.ts';
-import { cellChange, placementChange, tableSource, type TableSource } from './table-source.ts';
+import { placementChange, TABLE_STORE_TENANT, TableBook } from './table.ts';
 
-const MAINTAIN_MS = 5_000;
-/** Loading configurations waits this long for the database. */
-const PLACE_WAIT_MS = 5_000;
-const LOOKUP_WAIT_MS = 2_000;
+const ROUND_MS = 1_000;
+/** Rounds follow each other this quickly while a tenant moves, because its requests wait. */
+const QUICK_ROUND_MS = 200;
+/** A start, a reload, a request or a replica that wakes waits this long for the database or for a move. */
+const WAIT_MS = 4_000;
+/** Other cells can take a tenant only after a much longer pause. */
+const PAUSE_MS = 5_000;
+/** A cell takes tenants only up to this share of its memory for alerts, so that its own can still grow. */
+const MEMORY_SHARE = 0.8;
+/** The core then waits for one more repeat. Together, that is as long as the last repeat to that replica was valid. */
+const REPLICA_LOST_MS = 100_000;
 const BY_CELLS = '__cells__';
-
-/** Takes the revision of the caller's table, and returns no placements if that table is not older. */
-const listPlacements: CellMethod<number, readonly (readonly [Tenant, Placement])[]> = { name: 'placements' };
 
 export class Cells {
   /** The cell of this replica. */
   readonly name: string;
-  readonly first: string;
   readonly links: CellLinks;
-  readonly source: TableSource;
-  /** Whether this replica runs the tenant, and no other cell has confirmed yet that it has everything. */
-  mustKeep: (tenant: Tenant) => boolean = () => false;
+  readonly own: OwnTenants;
   readonly #parts: AlertmanagerParts;
   readonly #given: CellParts;
-  /** Placements from other cells that are newer than the table here. */
-  readonly #learned = new Map<Tenant, Placement>();
-  /** Tenants that the first cell has served, because they could not be placed in time. */
-  readonly #unplaced = new Set<Tenant>();
-  readonly #listeners: ((tenant: Tenant) => void)[] = [];
-  /** The placements that are in effect, without those of version 0. */
-  #applied: ReadonlyMap<Tenant, Placement> = new Map();
+  readonly #processId: string;
+  readonly #leases: Leases;
+  readonly #edited: EditedTexts<TableBook>;
+  /** Since when this replica has been ready to finish the move of each tenant. */
+  readonly #waitingSince = new Map<Tenant, MonoMs>();
   #core: AlertmanagerCore | undefined;
-  #isRegistered = false;
+  #overview: (Overview & { readonly leases: CellLeases }) | undefined;
+  #round: Promise<void> | undefined;
+  #stepping: Promise<void> | undefined;
+  #placing: Promise<void> | undefined;
+  #confirming: Promise<void> | undefined;
+  #tickedAt: MonoMs | undefined;
   #isFailing = false;
-  #writing: Promise<void> | undefined;
-  #cancel: Cancel | undefined;
+  #isStopped = false;
+  #cancelTick: Cancel | undefined;
+  #cancelQuick: Cancel | undefined;
 
   constructor(parts: AlertmanagerParts, given: CellParts) {
     this.name = given.name;
-    this.first = given.initial[0];
     this.#parts = parts;
     this.#given = given;
-    this.source = tableSource(parts, given.table);
-    this.links = new CellLinks({ ...parts, dial: given.dial, resolve: given.resolve }, this.source);
-    this.links.answer(listPlacements, (known) => {
-      const { revision, tenants } = this.table;
-      // The revision of a file is a hash.
-      const mayBeOlder = this.source.isEditable ? known < revision : known !== revision;
-      return Promise.resolve({ value: mayBeOlder ? [...tenants] : [] });
+    this.#processId = uuidV4(parts.random);
+    this.#leases = new Leases(given.leases, parts.clock);
+    const texts = { what: 'table of cells', book: new TableBook(), tenant: TABLE_STORE_TENANT };
+    this.#edited = new EditedTexts({ ...parts, ...given.table, ...texts });
+    this.links = new CellLinks({ ...parts, dial: given.dial }, () => this.overview);
+    this.own = new OwnTenants(parts, given.rows, {
+      name: this.name,
+      placementOf: (tenant) => this.placementOf(tenant),
+      isLeaving: (placement) => this.#isLeaving(placement),
     });
-    given.rows.holds = (tenant) => this.owns(tenant);
+    this.#edited.onChange = () => Promise.resolve(this.#onChange());
+    given.rows.placementOf = (tenant) => this.placementOf(tenant);
   }
 
-  /** Use `placementOf` for decisions: it also knows what other cells have reported. */
   get table(): CellTable {
-    return this.source.table;
+    return this.#edited.book.table;
   }
 
-  placementOf(tenant: Tenant): Placement {
-    return this.#applied.get(tenant) ?? { cell: this.first, version: 0 };
+  /** False while this replica cannot reach the database. `overview` is then what it last knew. */
+  get isConfirmed(): boolean {
+    return this.#leases.isConfirmed;
   }
 
-  /** Whether the tenant lives in this cell, or moves from or to it. */
-  holds(tenant: Tenant): boolean {
-    const { cell, move } = this.placementOf(tenant);
-    return cell === this.name || move?.from === this.name || move?.to === this.name;
+  get overview(): Overview {
+    const [{ table }, leases] = [this, this.#leases.all];
+    if (this.#overview?.table !== table || this.#overview.leases !== leases)
+      this.#overview = {
+        leases,
+        ...overviewOf(table, leases, this.#core?.tenants.names ?? [...table.tenants.keys()]),
+      };
+    return this.#overview;
   }
 
-  /** Like `holds`, but it stays true until the tenant was handed over. */
-  owns(tenant: Tenant): boolean {
-    return this.holds(tenant) || this.mustKeep(tenant);
+  placementOf(tenant: Tenant): Placement | undefined {
+    return this.table.tenants.get(tenant);
   }
 
-  /** To be called when `mustKeep` has become false. */
-  letGo(tenant: Tenant): void {
-    const core = this.#core;
-    if (core !== undefined) inBackground(this.#parts.timers, () => this.#startOrStop(core, tenant));
-  }
-
-  /** The listener is called when `placementOf` has changed. The tenant may still be starting or stopping. */
-  onChange(listener: (tenant: Tenant) => void): void {
-    this.#listeners.push(listener);
-  }
-
-  /** Takes a placement that another cell has reported, if it is newer. */
-  learn(tenant: Tenant, placement: Placement): void {
-    this.#learnAll([[tenant, placement]]);
-  }
-
-  #learnAll(reported: readonly (readonly [Tenant, Placement])[]): void {
-    const newer = reported.filter(([tenant, { version }]) => version > this.placementOf(tenant).version);
-    if (newer.length === 0) return;
-    for (const [tenant, placement] of newer) this.#learned.set(tenant, placement);
-    this.#apply();
-    void this.source.catchUp();
-  }
-
-  /** Learns which tenants have left this cell. Never rejects; the cluster check reports cells that do not answer. */
-  async #askOtherCells(): Promise<void> {
-    const { cells, revision } = this.table;
-    const ask = async (cell: string): Promise<void> => {
-      const { value } = await this.links.callAny(cell, listPlacements, { value: revision });
-      this.#learnAll(
-        value.filter(([tenant, placement]) => this.holds(tenant) && !cellsOf(placement).includes(this.name)),
-      );
-    };
-    await Promise.allSettled([...cells.keys()].filter((cell) => cell !== this.name).map(ask));
+  runs(tenant: Tenant): boolean {
+    return this.own.runs(tenant);
   }
 
   /**
-   * Writes the placement that `plan` returns, with the next version. `plan` gets the newest one, may run several times,
-   * and returns undefined to change nothing. Resolves with the placement when this replica acts on it. Rejects with the
-   * error of `plan`, or AppError `not-found` for an unknown cell, `precondition` with a file, or `unavailable`.
+   * Whether repeats may be going to a cell that has taken tenants from here, or to one that is down. Behind one address,
+   * that also happens to tenants which have never lived there, and any replica that has gone may have got the only copy.
    */
-  async changePlacement(
-    tenant: Tenant,
-    by: string,
-    plan: (current: Placement, table: CellTable) => Omit<Placement, 'version'> | undefined,
-  ): Promise<Placement> {
-    await this.source.edit(by, (table) => {
-      const current = placementIn(table, tenant, this.first);
-      const planned = plan(current, table);
-      if (planned === undefined) return [];
-      const next = { ...planned, version: Math.max(current.version, this.placementOf(tenant).version) + 1 };
-      for (const cell of cellsOf(next)) requireCell(table, cell);
-      return [placementChange(tenant, next)];
-    });
-    this.#apply();
-    await this.#core?.tenants.settle(tenant);
-    return this.placementOf(tenant);
+  mayMissRepeats(): boolean {
+    if (!this.isConfirmed || this.#parts.clock.mono() - this.#leases.replicaLostAt < REPLICA_LOST_MS)
+      return true;
+    for (const { ageMs, isDrained, isUp } of this.overview.cells.values())
+      if (!isUp && !isDrained && ageMs < POSTPONED_MAX_MS) return true;
+    return false;
   }
 
-  /** To be called before any tenant is loaded. Rejects with AppError if the file is invalid or lacks this cell. */
+  /** Returns undefined unless this process has just been paused. Otherwise it resolves when lost tenants are stopped. */
+  whenConfirmed(): Promise<void> | undefined {
+    const now = this.#parts.clock.mono();
+    if (now - (this.#tickedAt ?? now) > PAUSE_MS) {
+      this.#tickedAt = now;
+      const confirming = this.#confirm().finally(() => {
+        if (this.#confirming === confirming) this.#confirming = undefined;
+      });
+      this.#confirming = confirming;
+    }
+    return this.#confirming;
+  }
+
+  /**
+   * Resolves with the cell that runs the tenant. If that is this one, the tenant has started. It waits a few seconds for
+   * a move to end, and rejects with AppError `unavailable` otherwise.
+   */
+  async ownerOf(tenant: Tenant): Promise<string> {
+    const { clock } = this.#parts;
+    const deadline = clock.mono() + WAIT_MS;
+    await this.whenConfirmed();
+    for (;;) {
+      if (this.runs(tenant)) await this.#core?.tenants.settle(tenant);
+      if (this.runs(tenant)) return this.name;
+      const placement = this.placementOf(tenant);
+      const isMoving = placement !== undefined && this.#isLeaving(placement);
+      if (placement !== undefined && placement.cell !== this.name && !isMoving) return placement.cell;
+      if (clock.mono() >= deadline || !this.isConfirmed)
+        throw new AppError(
+          'unavailable',
+          isMoving
+            ? `the tenant is moving to cell ${placement.movingTo ?? ''}`
+            : `the tenant ${placement === undefined ? 'has no cell yet' : `is starting in cell ${this.name}`}, and needs the database for that`,
+        );
+      await this.own.nextChange(deadline - clock.mono());
+    }
+  }
+
+  /** Reads the table, but waits for at most a second, and not at all during an outage. Never rejects. */
+  async catchUp(): Promise<void> {
+    if (!this.isConfirmed) return;
+    await withTimeout(this.#parts.timers, ROUND_MS, 'the database', this.#edited.catchUp()).catch(
+      () => undefined,
+    );
+  }
+
+  /** `plan` gets the newest table, and runs again if another replica was faster. Rejects with its error, or `unavailable`. */
+  async edit(by: string, plan: (overview: Overview) => readonly RuleChange[]): Promise<void> {
+    await this.#edited.edit(by, () => ({ changes: plan(this.overview) }));
+  }
+
+  /** To be called before any tenant is loaded. Does not wait long for the database. */
   async start(): Promise<void> {
-    await this.source.start(() => this.#apply());
-    if (!this.source.isEditable) for (const cell of [this.name, this.first]) requireCell(this.table, cell);
-    this.#apply();
-    const asked = this.links.refresh().then(() => this.#askOtherCells());
-    await withTimeout(this.#parts.timers, LOOKUP_WAIT_MS, 'the other cells', asked).catch(() => undefined);
+    const { clock, settings, timers } = this.#parts;
+    await Promise.all([
+      this.#edited.start(),
+      this.#given.rows.open(settings.replica, clock.wall(), (read) =>
+        withTimeout(timers, WAIT_MS, 'the database', read),
+      ),
+      withTimeout(timers, WAIT_MS, 'the database', this.#renew()).catch(() => undefined),
+    ]);
+    this.#tickedAt = clock.mono();
+    this.#cancelTick = every(timers, ROUND_MS, () => {
+      void this.whenConfirmed();
+      this.#tickedAt = clock.mono();
+      this.#startRound();
+      // Time alone can change what runs, and this also tries again if a tenant could not be started.
+      this.own.settle();
+    });
   }
 
   /** From now on, changes of the table start and stop tenants. */
-  async follow(core: AlertmanagerCore): Promise<void> {
+  follow(core: AlertmanagerCore): void {
     this.#core = core;
-    const settle = (): Promise<unknown> =>
-      Promise.all(core.tenants.names.map((name) => core.tenants.settle(name)));
-    this.#cancel = every(this.#parts.timers, MAINTAIN_MS, () => {
-      void this.links.refresh();
-      void this.#askOtherCells();
-      void this.place(core.tenants.names);
-      // This also tries again if a tenant could not be started.
-      void settle();
-    });
-    await settle();
+    this.#overview = undefined;
+    this.own.follow(core);
   }
 
+  /** To be called when the tenants have written their rows. Never rejects. */
   async stop(): Promise<void> {
-    this.#cancel?.();
+    if (this.#isStopped) return;
+    this.#isStopped = true;
+    this.#cancelTick?.();
+    this.#cancelQuick?.();
     this.links.close();
-    await this.source.stop();
+    const left = Promise.resolve(this.#round).then(() => this.#leases.leave(this.#processId));
+    // Otherwise the lease expires.
+    await withTimeout(this.#parts.timers, ROUND_MS, 'the database', left).catch(() => undefined);
+    await this.#edited.stop();
   }
 
-  /** Writes this cell and the tenants that have no cell into the table. Never rejects, and does not wait long. */
+  /** Gives a cell to each tenant that has none. Never rejects, and does not wait long. Each round tries again. */
   async place(tenants: readonly Tenant[]): Promise<void> {
-    const missing = tenants.filter((tenant) => !this.table.tenants.has(tenant));
-    if (!this.source.isEditable || (this.#isRegistered && missing.length === 0)) return;
-    const { logger, timers } = this.#parts;
-    try {
-      // A database that hangs must not collect one write after the other.
-      if (this.#writing !== undefined)
-        await withTimeout(timers, PLACE_WAIT_MS, 'the database', this.#writing);
-      this.#writing ??= this.#write(missing).finally(() => (this.#writing = undefined));
-      await withTimeout(timers, PLACE_WAIT_MS, 'the database', this.#writing);
-      this.#isFailing = false;
-    } catch (error) {
-      for (const tenant of missing) this.#unplaced.add(tenant);
-      if (!this.#isFailing)
-        logger.warn(
-          'Cannot write the table of cells; new tenants live in the first cell. Check the database',
-          {
-            cell: this.first,
-            err: messageOf(error),
-          },
-        );
-      this.#isFailing = true;
+    if (!this.isConfirmed || tenants.every((tenant) => this.table.tenants.has(tenant))) return;
+    const placing = Promise.resolve(this.#placing)
+      .then(() => this.#place(tenants))
+      .catch((error: unknown) => this.#noteFailure(error))
+      .finally(() => {
+        if (this.#placing === placing) this.#placing = undefined;
+      });
+    this.#placing = placing;
+    await withTimeout(this.#parts.timers, WAIT_MS, 'the database', placing).catch(() => undefined);
+  }
+
+  async #place(tenants: readonly Tenant[]): Promise<void> {
+    const old = await this.#oldReplicas();
+    if (old === 'elsewhere') return;
+    await this.edit(BY_CELLS, (overview) => {
+      const missing = tenants.filter((tenant) => !overview.table.tenants.has(tenant));
+      return [...placeNewTenants(overview, missing, this.name)].map(([tenant, cell]) =>
+        placementChange(tenant, { cell: old === 'here' ? this.name : cell, epoch: 1 }),
+      );
+    });
+  }
+
+  #oldReplicas(): ReturnType<CellParts['rows']['oldReplicas']> {
+    const { clock, cluster } = this.#parts;
+    return this.#given.rows.oldReplicas(
+      clock.wall(),
+      cluster.view().members.map(({ name }) => name),
+    );
+  }
+
+  #isLeaving(placement: Placement): boolean {
+    return placement.movingTo !== undefined && this.isConfirmed && isLeaving(this.overview, placement);
+  }
+
+  async #confirm(): Promise<void> {
+    const { clock, timers } = this.#parts;
+    const deadline = clock.mono() + WAIT_MS;
+    // The first attempt may fail only because the connection or its deadline has not survived the pause.
+    while (clock.mono() < deadline) {
+      try {
+        await withTimeout(timers, deadline - clock.mono(), 'the database', this.#edited.refresh());
+        break;
+      } catch {
+        await delay(timers, QUICK_ROUND_MS);
+      }
+    }
+    this.#onChange();
+  }
+
+  #onChange(): void {
+    this.own.settle();
+    const isMoving = [...this.table.tenants.values()].some((each) => this.#isLeaving(each));
+    if (!isMoving || this.#isStopped) return;
+    this.#cancelQuick?.();
+    this.#cancelQuick = this.#parts.timers.after(QUICK_ROUND_MS, () => this.#startRound());
+  }
+
+  /** A database that hangs must not collect one round after the other. */
+  #startRound(): void {
+    this.#round ??= this.#renew()
+      .then(() => this.#edited.refresh())
+      .then(() => {
+        this.#isFailing = false;
+        this.#onChange();
+        this.links.refresh();
+        const core = this.#core;
+        if (core === undefined || core.life.isStopping) return;
+        if (this.#placing === undefined) void this.place(core.tenants.names);
+        if (this.#stepping !== undefined) return;
+        // Starting a large tenant takes longer than a lease, so the next round does not wait for this.
+        this.#stepping = this.#takeSteps()
+          .catch((error: unknown) => this.#noteFailure(error))
+          .finally(() => (this.#stepping = undefined));
+      })
+      .catch((error: unknown) => this.#noteFailure(error))
+      .finally(() => (this.#round = undefined));
+  }
+
+  get #isReady(): boolean {
+    return this.#core?.isReady === true && !this.#core.life.isStopping && this.#given.address() !== '';
+  }
+
+  /** A tenant cannot start here until the database has all rows from an outage. */
+  get #canTake(): boolean {
+    return this.#isReady && this.#leases.isSteady && this.#parts.store.unreachable === undefined;
+  }
+
+  #renew(): Promise<void> {
+    const { limitBytes = Infinity, usedBytes = 0 } = this.#parts.alertMemory ?? {};
+    const tenants = this.#core?.tenants;
+    const placed = [...this.table.tenants.keys()];
+    const ids = { cell: this.name, processId: this.#processId };
+    return this.#leases.renew(
+      {
+        ...ids,
+        address: this.#given.address(),
+        isTaking: this.#canTake,
+        freeBytes: Math.min(Math.max(0, MEMORY_SHARE * limitBytes - usedBytes), Number.MAX_SAFE_INTEGER),
+        unable: tenants === undefined ? [] : placed.filter((tenant) => !tenants.canRun(tenant)),
+        released: this.own.released,
+      },
+      this.#isReady ? { ...ids, ...this.own.report(this.overview) } : undefined,
+    );
+  }
+
+  /** Takes one tenant at a time: the next step waits until the tenant of the last one has started. */
+  async #takeSteps(): Promise<void> {
+    const { logger } = this.#parts;
+    while (this.#nextStep() !== undefined) {
+      if ((await this.#oldReplicas()) === 'elsewhere') return;
+      let taken: PlacementStep | undefined;
+      await this.edit(BY_CELLS, () => {
+        taken = this.#nextStep();
+        return taken === undefined ? [] : [placementChange(taken.tenant, taken.next)];
+      });
+      if (taken === undefined) return;
+      const { from, reason, tenant } = taken;
+      if (reason === 'failover')
+        logger.warn('Taking a tenant from a cell whose lease has expired', { tenant, from });
+      else if (reason === 'cancelled')
+        logger.warn('Keeping a tenant, because the cell that it was moving to is gone', { tenant });
+      else if (reason !== 'moved') logger.info('Moving a tenant to this cell', { tenant, from, reason });
+      if (!(await this.own.whenSettled(tenant))) return;
     }
   }
 
-  async #write(tenants: readonly Tenant[]): Promise<void> {
-    const { addresses, initial, rows } = this.#given;
-    const now = this.#parts.clock.wall();
-    const withState = new Set<Tenant>();
-    // Replicas without a cell serve every tenant, and may accept a silence for any of them at any moment.
-    const isUpgrading = tenants.length > 0 && (await rows.hasReplicasWithoutCell(now));
-    if (tenants.length > 0 && !isUpgrading)
-      for (const kind of ['group', 'nflog', 'silence'] as const)
-        for (const { tenant } of await rows.ofAllCells(kind, now)) withState.add(tenant);
-    const isInFirstCell = (tenant: Tenant): boolean =>
-      isUpgrading || withState.has(tenant) || this.#unplaced.has(tenant);
-    const running = tenants.length > 0 ? await rows.runningCells(now) : [];
-    await this.source.edit(BY_CELLS, (table) => {
-      // A cell is written only once after each start, so that it stays removed while its replicas shut down.
-      const isKnown = this.#isRegistered || table.cells.get(this.name)?.addresses.join() === addresses.join();
-      const placed = placeTenants(table, { tenants, initial, isInFirstCell, running });
-      return [
-        ...(isKnown ? [] : [cellChange(this.name, addresses)]),
-        ...[...placed].map(([tenant, cell]) => placementChange(tenant, { cell, version: 1 })),
-      ];
-    });
-    this.#isRegistered = true;
-    for (const tenant of tenants) this.#unplaced.delete(tenant);
-    this.#apply();
+  #nextStep(): PlacementStep | undefined {
+    const { clock } = this.#parts;
+    const canAct = this.#canTake;
+    for (const tenant of this.#waitingSince.keys())
+      if (!canAct || this.placementOf(tenant)?.movingTo !== this.name) this.#waitingSince.delete(tenant);
+    if (!canAct) return undefined;
+    const waitedMs = (tenant: Tenant): number => {
+      const since = this.#waitingSince.get(tenant) ?? clock.mono();
+      this.#waitingSince.set(tenant, since);
+      return clock.mono() - since;
+    };
+    // What this replica has just taken is not in its lease yet, so it checks its own memory once more.
+    const step = nextPlacementStep(this.overview, this.name, { now: clock.wall(), waitedMs });
+    const { limitBytes = Infinity, usedBytes = 0 } = this.#parts.alertMemory ?? {};
+    const isFull =
+      step?.reason === 'failover' && usedBytes + this.overview.sizeOf(step.tenant).bytes > limitBytes;
+    return isFull ? undefined : step;
   }
 
-  #apply(): void {
-    const { tenants } = this.table;
-    for (const [tenant, { version }] of this.#learned)
-      if (version <= (tenants.get(tenant)?.version ?? 0)) this.#learned.delete(tenant);
-    const before = this.#applied;
-    const after = new Map([...tenants, ...this.#learned]);
-    const changed = [...new Set([...before.keys(), ...after.keys()])]
-      .filter((tenant) => JSON.stringify(before.get(tenant)) !== JSON.stringify(after.get(tenant)))
-      .map((tenant) => ({ tenant, wasHeld: this.owns(tenant) }));
-    this.#applied = after;
-    const core = this.#core;
-    if (core === undefined) return;
-    void this.links.refresh();
-    for (const { tenant, wasHeld } of changed) {
-      for (const listener of this.#listeners) inBackground(this.#parts.timers, () => listener(tenant));
-      if (wasHeld !== this.owns(tenant) && core.tenants.has(tenant))
-        inBackground(this.#parts.timers, () => this.#startOrStop(core, tenant));
-    }
-  }
-
-  async #startOrStop({ tenants }: AlertmanagerCore, tenant: Tenant): Promise<void> {
-    const { clock, logger, store } = this.#parts;
-    logger.info(this.owns(tenant) ? 'Tenant has come to this cell' : 'Tenant has left this cell', {
-      tenant,
-    });
-    await tenants.settle(tenant);
-    // During an outage, the files may have rows that the database lacks.
-    if (!this.owns(tenant) && store.unreachable === undefined)
-      await this.#given.rows.forgetCopies(tenant, clock.wall());
+  #noteFailure(error: unknown): void {
+    if (!this.#isFailing && !this.#isStopped)
+      this.#parts.logger.warn(
+        'Cannot renew the lease of this cell, or use the table of cells; keeping its tenants. Check the database',
+        { err: messageOf(error) },
+      );
+    this.#isFailing = true;
   }
 }

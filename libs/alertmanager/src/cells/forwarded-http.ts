@@ -35,7 +35,7 @@ type SentIdentity = Omit<Identity, 'grants'> & {
 
 export type SentRequest = Pick<
   HttpRequest,
-  'method' | 'path' | 'rawUrl' | 'query' | 'headers' | 'address' | 'waitedMs'
+  'method' | 'path' | 'rawUrl' | 'query' | 'headers' | 'address'
 > & {
   readonly identity?: SentIdentity;
 };
@@ -58,7 +58,6 @@ export function sentRequest({
   path,
   query,
   rawUrl,
-  waitedMs,
 }: HttpRequest): CellMessage<SentRequest> {
   const { authorization: _, ...kept } = headers;
   const grants = identity?.grants?.map((grant) => ({
@@ -74,7 +73,6 @@ export function sentRequest({
       headers: kept,
       ...(rawUrl !== undefined && { rawUrl }),
       ...(address !== undefined && { address }),
-      ...(waitedMs !== undefined && { waitedMs }),
       ...(identity && { identity: { ...identity, grants } }),
     },
   };

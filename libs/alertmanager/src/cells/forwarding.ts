@@ -5,12 +5,11 @@
  * senders may be outdated, so every cell accepts everything, and forwards what belongs to another one.
  *
  * Invariants
- *  - Success is reported only after an owner has succeeded, or after a stand-in has taken the alerts.
+ *  - Success is reported only after the owner has succeeded.
  *  - What was forwarded is never forwarded again.
- *  - Alerts are forwarded with the time for which they may have waited here, because the owner does not see that pause.
  *  - Unknown tenants, and callers without a role in the tenant, are refused here, and cost the other cell nothing.
  *
- * Why: docs/adr/0181-cells-forward-or-stand-in.md
+ * Why: docs/adr/0185-senders-learn-the-cells.md
  */
 import {
   alertBatchCodec,
@@ -30,7 +29,6 @@ import {
   type HttpHandler,
   type HttpRequest,
   type HttpResponse,
-  type MonoMs,
   type Route,
   type RpcHandler,
   type RpcStream,
@@ -50,13 +48,13 @@ import {
   type SentRequest,
   type SentResponse,
 } from './forwarded-http.ts';
-import type { OwnerMethod, Owners } from './owners.ts';
+import { Owners, type OwnerMethod } from './owners.ts';
 import type { CellParts } from './parts.ts';
-import type { StandIns } from './stand-ins.ts';
 
 const READ = { deadlineMs: 15_000, isRepeatable: true };
 /** A change that may have been made is not sent again: one silence would become two. */
 const CHANGE = { deadlineMs: 60_000, isRepeatable: false };
+const RETRY_AFTER_SECONDS = 5;
 
 const forwardRequest: OwnerMethod<SentRequest, SentResponse> = { name: 'request' };
 const forwardPostedAlerts: OwnerMethod<SentRequest, SentResponse> = { name: 'posted-alerts' };
@@ -71,19 +69,17 @@ const isAboutReplica = (path: string): boolean =>
 
 interface Deps extends HttpApiDeps {
   readonly cells: Cells;
-  readonly owners: Owners;
-  readonly standIns: StandIns;
   readonly trail: CellParts['trail'];
 }
 
 export class Forwarding {
-  /** When a sender last gave alerts to this replica. */
-  lastAlertAt: MonoMs = -Infinity;
   readonly #deps: Deps;
+  readonly #owners: Owners;
   readonly #responses: SentResponses;
 
   constructor(deps: Deps) {
     this.#deps = deps;
+    this.#owners = new Owners(deps.cells, deps.parts.meter);
     this.#responses = new SentResponses(deps.parts, deps.cells.links);
   }
 
@@ -91,15 +87,27 @@ export class Forwarding {
   http(request: HttpRequest, route: Route | undefined, locally: HttpHandler): Answer {
     const tenant = route === undefined || FORWARDED in request ? undefined : this.#tenantOf(request, route);
     if (route === undefined || tenant === undefined) return locally(request);
+    if (this.#isHere(tenant)) return this.#deps.cells.own.during(tenant, Promise.resolve(locally(request)));
+    const here = async (): Promise<HttpResponse> => locally(request);
     const isAlerts = request.method === 'POST' && route.path === '/api/v2/alerts';
-    if (isAlerts) this.lastAlertAt = this.#deps.parts.clock.mono();
-    if (this.#isOnlyHere(tenant)) return locally(request);
-    return isAlerts ? this.#postAlerts(tenant, request, locally) : this.#request(tenant, request, locally);
+    const options = isAlerts || request.method === 'GET' || request.method === 'HEAD' ? READ : CHANGE;
+    const inCell = async (cell: string): Promise<HttpResponse> => {
+      const sent = sentRequest(request);
+      if (isAlerts)
+        return receivedResponse(await this.#owners.toAll(cell, tenant, forwardPostedAlerts, sent));
+      const answer = await this.#owners.toOne(cell, tenant, forwardRequest, sent, options);
+      return receivedResponse(answer, answer.replica);
+    };
+    return this.#owners.handle(tenant, { here, inCell, ...options }).catch((error: unknown) => {
+      if (!(error instanceof AppError) || error.code !== 'unavailable') throw error;
+      throw new AppError(error.code, error.message, { facts: { retryAfterSeconds: RETRY_AFTER_SECONDS } });
+    });
   }
 
   /** Answers what other cells forward. Returns the gRPC methods of the core, with forwarding in front of them. */
   serve(handlers: readonly RpcHandler[], http: HttpHandler): readonly RpcHandler[] {
-    const { core, owners, parts, trail } = this.#deps;
+    const { core, parts, trail } = this.#deps;
+    const owners = this.#owners;
     const { postAlerts, streamAlerts } = AlertmanagerMethods;
     const link = loopback(handlers);
     const take = async (batch: AlertBatch): Promise<CellMessage<AlertBatchReceipt>> => {
@@ -118,9 +126,7 @@ export class Forwarding {
       if (core.life.isStopping) core.tenantOf(tenant);
       return this.#responses.of(await answer(sent, body));
     });
-    owners.answer(forwardPostedAlerts, async (tenant, sent, body) => {
-      // If the tenant cannot run here, this throws, and the sender stands in.
-      core.tenantOf(tenant);
+    owners.answer(forwardPostedAlerts, async (_tenant, sent, body) => {
       const response = await answer(sent, body);
       if (response.status >= 500)
         throw new AppError('unavailable', `it has answered with status ${response.status}`);
@@ -141,10 +147,14 @@ export class Forwarding {
     });
   }
 
-  #isOnlyHere(tenant: Tenant): boolean {
+  /** If this is false, `Owners` may still find that the tenant runs here, after a short wait. */
+  #isHere(tenant: Tenant): boolean {
     const { cells, core } = this.#deps;
-    const { cell, move } = cells.placementOf(tenant);
-    return cell === cells.name && move === undefined && core.tenants.find(tenant)?.role === 'owner';
+    return (
+      cells.whenConfirmed() === undefined &&
+      cells.runs(tenant) &&
+      core.tenants.find(tenant)?.isHosted === true
+    );
   }
 
   /** Returns undefined if the request needs no owner, or will be refused. */
@@ -164,44 +174,18 @@ export class Forwarding {
     }
   }
 
-  async #request(tenant: Tenant, request: HttpRequest, locally: HttpHandler): Promise<HttpResponse> {
-    const { core, owners } = this.#deps;
-    const options = request.method === 'GET' || request.method === 'HEAD' ? READ : CHANGE;
-    const answer = await owners.toOne(tenant, forwardRequest, sentRequest(request), options);
-    if (answer !== undefined) return receivedResponse(answer, answer.replica);
-    await core.tenants.settle(tenant);
-    return locally(request);
-  }
-
-  async #postAlerts(tenant: Tenant, request: HttpRequest, locally: HttpHandler): Promise<HttpResponse> {
-    const take = async (): Promise<CellMessage<SentResponse>> =>
-      this.#responses.of(await locally(this.#withWait(request)));
-    const message = (): CellMessage<SentRequest> => sentRequest(this.#withWait(request));
-    return receivedResponse(await this.#alerts(tenant, forwardPostedAlerts, message, take));
-  }
-
-  #withWait<T extends HttpRequest | AlertBatch>(received: T): T {
-    const { pauses } = this.#deps.cells.links;
-    pauses.check();
-    const waitedMs = Math.ceil(pauses.waitedMs);
-    return waitedMs > 0 ? { ...received, waitedMs } : received;
-  }
-
   /** Returns undefined if the core is to handle the batch. */
   #batch(
     batch: AlertBatch,
     take: (batch: AlertBatch) => Promise<CellMessage<AlertBatchReceipt>>,
   ): Promise<AlertBatchReceipt> | undefined {
-    const { core, parts } = this.#deps;
-    if (batch.alerts.length > 0) this.lastAlertAt = parts.clock.mono();
-    if (this.#isOnlyHere(batch.tenant) || !core.tenants.has(batch.tenant)) return undefined;
-    const message = (): CellMessage<null> => ({
-      value: null,
-      body: alertBatchCodec.encode(this.#withWait(batch)),
-    });
-    return this.#alerts(batch.tenant, forwardBatch, message, () => take(this.#withWait(batch))).then(
-      ({ value }) => value,
-    );
+    const { tenant } = batch;
+    if (this.#isHere(tenant) || !this.#deps.core.tenants.has(tenant)) return undefined;
+    const inCell = (cell: string): Promise<CellMessage<AlertBatchReceipt>> =>
+      this.#owners.toAll(cell, tenant, forwardBatch, { value: null, body: alertBatchCodec.encode(batch) });
+    return this.#owners
+      .handle(tenant, { here: () => take(batch), inCell, isRepeatable: true })
+      .then(({ value }) => value);
   }
 
   /** Batches of this cell do not wait for those of another one, so receipts may overtake each other. */
@@ -232,25 +216,5 @@ export class Forwarding {
       },
       onEnd: (reason) => void Promise.all(pending).then(() => own.onEnd(reason)),
     };
-  }
-
-  async #alerts<Input, Output>(
-    tenant: Tenant,
-    method: OwnerMethod<Input, Output>,
-    message: () => CellMessage<Input>,
-    take: () => Promise<CellMessage<Output>>,
-  ): Promise<CellMessage<Output>> {
-    const { cells, core, owners, standIns } = this.#deps;
-    const forward = (): Promise<CellMessage<Output>> => owners.toAll(tenant, method, message(), take);
-    try {
-      return await forward().catch((error: unknown) => {
-        // The owner may have answered while this process was paused, and a stand-in would send duplicates.
-        if (cells.links.pauses.hasJustResumed()) return forward();
-        throw error;
-      });
-    } catch (error) {
-      if (cells.holds(tenant)) throw error;
-      return standIns.take(core, tenant, error, take);
-    }
   }
 }

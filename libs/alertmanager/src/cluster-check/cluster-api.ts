@@ -117,7 +117,7 @@ function withNames<Report extends ClusterReport>(report: Report, replicaNames: R
  */
 function limited(report: ClusterReport, tenant: string | undefined): ClusterReport {
   const { cell, health, ...others } = report;
-  const rest = { ...others, ...(cell && { cell: { ...cell, moves: [], standIns: [], cutOff: [] } }) };
+  const rest = { ...others, ...(cell && { cell: { ...cell, stranded: [] } }) };
   if (health === undefined) return rest;
   const tenants = health.tenants.filter(({ name }) => name === tenant);
   return { ...rest, health: { ...health, tenants, tenantCount: tenants.length, omitted: 'rights' } };

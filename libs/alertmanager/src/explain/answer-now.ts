@@ -177,13 +177,8 @@ function answerResolved(about: Case): Answer {
   const held =
     suppression === undefined ? '' : ` It is ${suppressionWords(tenant, group.route, suppression, now)}.`;
   const until = tenant.hooks.delayedEnds(group, now)?.get(alert.labels.fingerprint);
-  const cell = tenant.otherCell?.awaitedCell;
-  const isLast = [...group.alerts.values()].every((each) => isResolvedAt(each, now));
-  const check =
-    cell !== undefined && isLast
-      ? `the tenant is moving, and that message waits until cell ${cell} answers, which may have further alerts of the group. If that cell is lost, end the move with --force`
-      : `the next check is at ${iso(group.nextFlushAt)}`;
-  const undelayed = currentWait(about) === 'storm' ? waitingWords(about) : check;
+  const undelayed =
+    currentWait(about) === 'storm' ? waitingWords(about) : `the next check is at ${iso(group.nextFlushAt)}`;
   const next =
     until === undefined
       ? undelayed

@@ -103,8 +103,6 @@ export function nextOf(
   const isNamed = shown.some((each) => each.alert.labels.fingerprint === labels.fingerprint);
   if (answer.send && isNamed && (integration.sendResolved || !isResolved)) {
     const { reason } = answer;
-    const cell = reason === 'all alerts resolved' ? tenant.otherCell?.awaitedCell : undefined;
-    if (cell !== undefined) return notSent(` unless cell ${cell} answers`);
     return {
       flushAt: iso(flushAt),
       wouldSend: true,

@@ -90,8 +90,14 @@ export function refusalOf(error: AppError): HttpResponse {
       return refused(404, error.message);
     case 'unavailable':
     case 'deadline':
-    case 'cancelled':
-      return refused(error.facts['isOutcomeUnknown'] === true ? 504 : 503, error.message);
+    case 'cancelled': {
+      const { isOutcomeUnknown, retryAfterSeconds } = error.facts;
+      const response = refused(isOutcomeUnknown === true ? 504 : 503, error.message);
+      if (typeof retryAfterSeconds !== 'number') return response;
+      // With a new connection, a load balancer may choose a replica that can answer.
+      const headers = { 'Retry-After': String(retryAfterSeconds), Connection: 'close' };
+      return { ...response, headers: { ...response.headers, ...headers } };
+    }
     case 'internal':
       return refused(500, error.message);
     case 'invalid':

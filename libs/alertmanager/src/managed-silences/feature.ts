@@ -33,8 +33,7 @@ export const managedSilences: Feature = {
     life.onStop('stop reminding of silences', 1_000, () => Promise.resolve(endReminders()));
     const endManaging = every(timers, MAINTAIN_SILENCES_MS, () => {
       if (!core.isReady) return;
-      for (const each of tenants.all())
-        if (each.role === 'owner') managedSilencesOf(each).maintain().catch(onError);
+      for (const each of tenants.all()) if (each.isHosted) managedSilencesOf(each).maintain().catch(onError);
     });
     life.onStop('stop managing silences', 1_000, () => Promise.resolve(endManaging()));
   },

@@ -172,20 +172,16 @@ const report = v.object({
     databaseTrouble: text,
     /** Problems of the last minute with gRPC connections to other services, one line for each address. */
     linkProblems: texts,
-    /** What a replica with `--cell.name` knows of the cells. The lists have one line for each tenant. */
+    /** What a replica with `--cell.name` knows of the cells. */
     cell: v.object({
       name: text,
-      first: text,
       /** The revision of its table of cells. */
       revision: count,
       tenants: count,
-      /** `error` says why no replica of a cell has answered. `aheadMs` is set if its clock differs by more than 10 seconds. */
-      others: v.array(v.object({ name: text, tenants: count, error, aheadMs: v.exactOptional(number) })),
-      moves: texts,
-      /** The tenants of other cells whose alerts it notifies. */
-      standIns: texts,
-      /** The moving tenants of which it has no current copy from the other cell. */
-      cutOff: texts,
+      /** `error` says that the lease of a cell has expired, or why none of its replicas has answered. */
+      others: v.array(v.object({ name: text, tenants: count, error })),
+      /** One line for each tenant that no cell has run for more than a lease, with the reason. */
+      stranded: texts,
     }),
   }),
 });

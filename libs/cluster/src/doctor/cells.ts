@@ -5,7 +5,6 @@
  * split cluster whose parts have different alerts. The functions here divide the observations, and compare the cells.
  */
 import { compareUtf8 } from '@tocsin/wire';
-import { differing } from './comparisons.ts';
 import type { CellReport, ObservedReplica, Observations } from './report.ts';
 import { unique } from './scene.ts';
 
@@ -45,12 +44,6 @@ export function mergedCells(replicas: Replicas): readonly string[] {
   );
   return unique(pairs.map((pair) => `replicas of ${pair.join(' and ')} are members of one cluster`));
 }
-
-export const differingTables = (replicas: Replicas): readonly string[] =>
-  differing(
-    new Map(reportsOf(replicas).map((each) => [each.replica, `${each.revision}, first cell ${each.first}`])),
-    (table) => `table of cells with revision ${table}`,
-  );
 
 /** Returns the cells that the replicas know, but from which no report came. */
 export function unaskedCells(replicas: Replicas): readonly string[] {

@@ -67,17 +67,7 @@ describe('cells', () => {
       alerts: { count: 1, hash: own },
       isFresh: true,
       examination: { at: 0, address: `${name}:9094`, label: own, isEncrypted: true, lookups: [], probes: [] },
-      cell: {
-        name: own,
-        first: 'a',
-        revision: 7,
-        tenants: 3,
-        others,
-        moves: [],
-        standIns: [],
-        cutOff: [],
-        ...more,
-      },
+      cell: { name: own, revision: 7, tenants: 3, others, stranded: [], ...more },
     };
   }
   const cellA = [replica('a1'), replica('a2')];
@@ -107,14 +97,11 @@ describe('cells', () => {
     });
   });
 
-  it('report a cell that they cannot reach, its tenants that they stand in for, and those that wait for it', () => {
-    const more = { ...cutOff, standIns: ['stands in for search'], cutOff: ['shop waits'] };
-    expect(found(replica('a1', more), replica('a2', cutOff))).toEqual({
-      'cell-unreachable': [
-        'a1, a2: cannot reach cell b, which has 3 tenants: connection refused',
-        'a1: shop waits',
-        'a1: stands in for search',
-      ],
+  it('report a cell that they cannot reach, and each tenant that runs nowhere once', () => {
+    const more = { ...cutOff, stranded: ['tenant shop: no cell has memory left'] };
+    expect(found(replica('a1', more), replica('a2', more))).toEqual({
+      'cell-unreachable': ['a1, a2: cannot reach cell b, which has 3 tenants: connection refused'],
+      'tenant-stranded': ['tenant shop: no cell has memory left'],
     });
   });
 
@@ -124,21 +111,7 @@ describe('cells', () => {
     expect(findings.find(({ check }) => check === 'service-links')?.fix).toContain('paused');
   });
 
-  it('report a cell whose clock differs', () => {
-    const more = { others: [{ name: 'b', tenants: 3, aheadMs: 359_800 }] };
-    expect(found(replica('a1', more), replica('a2', more), ...cellB)).toEqual({
-      'clock-skew': ['a1, a2: the clock of cell b is 360 s ahead'],
-    });
-  });
-
-  it('report outdated tables and moves', () => {
-    const more = { revision: 8, moves: ['shop moves'] };
-    expect(found(...cellA, replica('b1', more), replica('b2', more))).toEqual({
-      configuration: [
-        'a1, a2: table of cells with revision 7, first cell a',
-        'b1, b2: table of cells with revision 8, first cell a',
-      ],
-      'tenant-moving': ['shop moves'],
-    });
+  it('may have different revisions of the table, as during each move', () => {
+    expect(found(...cellA, replica('b1', { revision: 8 }), replica('b2', { revision: 9 }))).toEqual({});
   });
 });

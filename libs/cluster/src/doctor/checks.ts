@@ -9,7 +9,7 @@
  * cause was found. Problems with the same remedy share a check, and its lines say which of them was seen.
  */
 import { compareUtf8 } from '@tocsin/wire';
-import { differingTables, mergedCells, observationsByCell } from './cells.ts';
+import { mergedCells, observationsByCell } from './cells.ts';
 import {
   differing,
   differingAlerts,
@@ -154,16 +154,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   'clock-skew': {
     severity: 'error',
     fix: 'Synchronise the clocks of all machines, for example with chrony or systemd-timesyncd.',
-    detect: ({ replicas, shortOfCpu }) => [
-      ...skewsOf(replicas, shortOfCpu),
-      ...merged(replicas, ({ cell }) =>
-        (cell?.others ?? []).flatMap(({ aheadMs, name }) =>
-          aheadMs === undefined
-            ? []
-            : `the clock of cell ${name} is ${Math.round(Math.abs(aheadMs) / 1000)} s ${aheadMs > 0 ? 'ahead' : 'behind'}`,
-        ),
-      ),
-    ],
+    detect: ({ replicas, shortOfCpu }) => skewsOf(replicas, shortOfCpu),
   },
   'sender-clock': {
     severity: 'error',
@@ -249,23 +240,21 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   'cell-unreachable': {
     severity: 'error',
     isTransient: true,
-    fix: 'Start or repair that cell. If it runs, check the gRPC port between the cells, --cell.address and --cluster.secret-file. If it is lost, run tocsin tenant move NAME --to CELL --force for its tenants, and then tocsin cell remove. Until then, people may be notified twice and get no "resolved", and silences of these tenants cannot be changed.',
+    fix: 'Start that cell. If it runs, check its connection to the database, the gRPC port between the cells and --cluster.secret-file. Once its lease has expired, its tenants fail over to other cells by themselves. If it is gone for good, tocsin cell drain NAME makes the others forget it.',
     detect: ({ replicas }) =>
-      merged(replicas, ({ cell }) => [
-        ...(cell?.others ?? []).flatMap(({ error, name, tenants }) =>
+      merged(replicas, ({ cell }) =>
+        (cell?.others ?? []).flatMap(({ error, name, tenants }) =>
           error === undefined
             ? []
             : `cannot reach cell ${name}, which has ${counted(tenants, 'tenant')}: ${error}`,
         ),
-        ...(cell?.cutOff ?? []),
-        ...(cell?.standIns ?? []),
-      ]),
+      ),
   },
-  'tenant-moving': {
-    severity: 'warning',
+  'tenant-stranded': {
+    severity: 'error',
     isTransient: true,
-    fix: 'If tocsin tenant move is not running, the move was interrupted. Run the same command again to continue it, or with --undo. Until then, both cells have the tenant.',
-    detect: ({ replicas }) => replicas.flatMap(({ cell }) => cell?.moves ?? []),
+    fix: 'No cell runs these tenants, so nobody is notified of their alerts. A cell takes a tenant only if it has a valid configuration for it, has memory left, has reached the database for 20 seconds, and is not drained. Correct the configuration, add memory, repair the database, or start a cell that can take them.',
+    detect: ({ replicas }) => unique(replicas.flatMap(({ cell }) => cell?.stranded ?? [])),
   },
   'two-clusters': {
     severity: 'error',
@@ -287,12 +276,11 @@ export const checks: Readonly<Record<CheckName, Check>> = {
     isAcrossCells: true,
     isTransient: true,
     unless: ['two-clusters'],
-    fix: 'Give these replicas the same files (configuration, tenants, rules or table of cells) and the same database, and reload each. With --config.owner=api, all need this flag, a database and the same key; without a database, each keeps its own edits. If they are not meant to be one cluster, give each cluster its own --cluster.label, or its own prefix on Redis or NATS.',
+    fix: 'Give these replicas the same files (configuration, tenants or rules) and the same database, and reload each. With --config.owner=api, all need this flag, a database and the same key; without a database, each keeps its own edits. If they are not meant to be one cluster, give each cluster its own --cluster.label, or its own prefix on Redis or NATS.',
     detect: ({ replicas, schedulers }) => [
       ...differing(hashesOf(replicas, 'configurationHash'), (hash) => `configuration ${hash}`),
       ...differingTenants(replicas),
       ...differingRules(schedulers),
-      ...differingTables(replicas),
     ],
   },
   'alerts-incomplete': {

@@ -93,7 +93,7 @@ export class Backend {
     return this.health === 'healthy' || this.health === 'not-ready';
   }
 
-  /** Whether another cell has to take its place. Being slow is not enough for that. */
+  /** Whether requests have to go through another cell. Being slow is not enough for that. */
   get isGone(): boolean {
     return (
       !this.isReachable && (this.#isRefusing || this.#parts.clock.mono() - this.answeredAt >= GONE_AFTER_MS)
@@ -103,6 +103,8 @@ export class Backend {
   /** Checks the health regularly. Resolves after the first check. */
   async start(): Promise<void> {
     if (await this.check()) await this.#followTable();
+    // If the database is restored meanwhile, the backend may return with another table of the same revision.
+    else if (this.isGone) this.table = undefined;
     if (!this.#isStopped)
       this.#cancelCheck = this.#parts.timers.after(CHECK_EVERY_MS, () => void this.start());
   }

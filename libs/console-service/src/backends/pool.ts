@@ -56,15 +56,15 @@ export class Pool {
   }
 
   /** Returns the backends in the cell of the request's tenant. Without cells, these are all. */
-  serving(request: HttpRequest, purpose: 'alerts' | 'requests'): readonly Backend[] {
+  serving(request: HttpRequest): readonly Backend[] {
     this.#table = newestTable(this.backends) ?? this.#table;
     if (this.#table === undefined) return this.backends;
-    return replicasOfTenant(this.backends, this.#table, tenantIn(request), purpose);
+    return replicasOfTenant(this.backends, this.#table, tenantIn(request));
   }
 
   /** Returns the best backend first. Unreachable ones come last, because the last check may be outdated. */
   ranked(request: HttpRequest): readonly Backend[] {
-    return this.serving(request, 'requests').toSorted(byFitness);
+    return this.serving(request).toSorted(byFitness);
   }
 
   /** Works like `ranked`, but equally good backends take turns. */

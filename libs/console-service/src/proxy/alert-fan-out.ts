@@ -7,11 +7,9 @@
  * first, a resolved alert would fire again on that replica. So a post waits, for each replica separately, for those
  * that had been answered before it arrived. This backlog is limited in size and age. What a replica misses, it gets
  * from its peers or when the sender repeats its alerts.
- *
- * If a post fails because its cell is gone, it goes on to the cell that takes its place.
  */
 import { messageOf, type Cancel, type HttpRequest, type HttpResponse, type Seams } from '@tocsin/kernel';
-import { failure, isSuccess, summaryOf } from '../answers.ts';
+import { failure, isSuccess, summaryOf, withRetryAfter } from '../answers.ts';
 import type { Backend } from '../backends/backend.ts';
 import type { Cluster } from '../backends/cluster.ts';
 import { consoleMetrics } from '../metrics.ts';
@@ -27,8 +25,6 @@ const BYTES_PER_POST = 4_096;
 interface Backlog {
   bytes: number;
   done: Promise<unknown>;
-  /** Failed posts share one health check, so that a flood does not multiply the checks. */
-  check?: Promise<unknown> | undefined;
 }
 
 export class AlertFanOut {
@@ -43,9 +39,9 @@ export class AlertFanOut {
   }
 
   async post(request: HttpRequest): Promise<HttpResponse> {
-    const backends = this.#cluster.alertmanager.serving(request, 'alerts');
+    const backends = this.#cluster.alertmanager.serving(request);
     const posts = new Map(backends.map((backend) => [backend, this.#postTo(backend, request)]));
-    const answer = await this.#firstAcceptance(request, posts);
+    const answer = await this.#firstAcceptance(posts);
     const bytes = request.body.length + BYTES_PER_POST;
     for (const [backend, post] of posts) {
       const backlog = this.#backlogOf(backend);
@@ -77,49 +73,28 @@ export class AlertFanOut {
     }
   }
 
-  /** Returns the backends that serve the tenant in place of those that have failed. Only health checks decide that. */
-  async #replacementsOf(failed: readonly Backend[], request: HttpRequest): Promise<readonly Backend[]> {
-    const pool = this.#cluster.alertmanager;
-    if (pool.backends.every((backend) => failed.includes(backend))) return [];
-    const checks = failed
-      .filter(({ isGone }) => !isGone)
-      .map((backend) => {
-        const backlog = this.#backlogOf(backend);
-        return (backlog.check ??= backend.check().finally(() => (backlog.check = undefined)));
-      });
-    await Promise.all(checks);
-    return pool.serving(request, 'alerts').filter((backend) => !failed.includes(backend));
-  }
-
-  /** Adds to `posts` if another cell has to take the alerts. */
-  #firstAcceptance(request: HttpRequest, posts: Map<Backend, Promise<HttpResponse>>): Promise<HttpResponse> {
+  #firstAcceptance(posts: ReadonlyMap<Backend, Promise<HttpResponse>>): Promise<HttpResponse> {
     return new Promise((answer) => {
       const errors: string[] = [];
       let refusal: HttpResponse | undefined;
+      let retryAfter: string | undefined;
       let cancel: Cancel | undefined;
       const judge = async ([{ name }, post]: [Backend, Promise<HttpResponse>]): Promise<void> => {
         const response = await post;
         if (isSuccess(response)) return answer(response);
         errors.push(`${name}: ${summaryOf(response)}`);
+        retryAfter ??= response.headers['Retry-After'];
         if (response.status >= 500 || refusal !== undefined) return;
         refusal = response;
         cancel = this.#seams.timers.after(AFTER_REFUSAL_MS, () => answer(response));
       };
-      void Promise.all([...posts].map(judge)).then(async () => {
-        if (errors.length === posts.size && refusal === undefined) {
-          const failed = [...posts.keys()];
-          for (const backend of await this.#replacementsOf(failed, request))
-            posts.set(backend, this.#postTo(backend, request));
-          await Promise.all([...posts].slice(failed.length).map(judge));
-        }
+      void Promise.all([...posts].map(judge)).then(() => {
         cancel?.();
         const isLost = errors.length === posts.size;
         this.#count(isLost ? 'none' : errors.length > 0 ? 'some' : 'all', 1);
-        if (isLost)
-          answer(
-            refusal ??
-              failure(503, `no alertmanager confirmed the alerts; send them again (${errors.join('; ')})`),
-          );
+        if (!isLost) return;
+        const message = `no alertmanager confirmed the alerts; send them again (${errors.join('; ')})`;
+        answer(refusal ?? withRetryAfter(failure(503, message), retryAfter));
       });
     });
   }

@@ -4,7 +4,7 @@
  */
 import { cleanPath } from '@tocsin/alertmanager';
 import { AppError, guarded, type HttpRequest, type HttpResponse, type Seams } from '@tocsin/kernel';
-import { failure } from '../answers.ts';
+import { failure, withRetryAfter } from '../answers.ts';
 import { backendsOf, type Cluster } from '../backends/cluster.ts';
 import { AlertFanOut } from './alert-fan-out.ts';
 import { ALERTS, forwardedRouteOf } from './forwarded-route.ts';
@@ -18,6 +18,9 @@ export const NO_SCHEDULERS: HttpResponse = failure(
   'this cluster has no schedulers; name them with --scheduler.url of the console service',
 );
 
+/** The tenants of a cell that does not answer soon fail over to another one. */
+const RETRY_AFTER_SECONDS = '5';
+
 export class ClusterProxy {
   readonly cluster: Cluster;
   readonly alerts: AlertFanOut;
@@ -30,6 +33,13 @@ export class ClusterProxy {
   }
 
   async forward(request: HttpRequest): Promise<HttpResponse> {
+    const response = await this.#route(request);
+    const mayFailOver =
+      response.status === 503 && this.cluster.alertmanager.backends.some(({ cell }) => cell);
+    return mayFailOver ? withRetryAfter(response, RETRY_AFTER_SECONDS) : response;
+  }
+
+  async #route(request: HttpRequest): Promise<HttpResponse> {
     // Such a path could leave the route prefix of a backend.
     if (/\/\.\.(?:\/|$)/.test(request.path)) return failure(400, 'expected a path without ".."');
     const path = cleanPath(request.path);

@@ -37,7 +37,8 @@ async function readFrom(
   const { cancel, response } = backend.send(request, 'repeatable', READ_TIMEOUT_MS);
   const answer = await response.finally(
     backend.onUnreachable(() => {
-      if (untried.some(({ isReachable }) => isReachable)) cancel();
+      // The tenants of a cell that is gone fail over, so the caller had better ask again than wait.
+      if (untried.some(({ isReachable }) => isReachable) || (backend.cell && backend.isGone)) cancel();
     }),
   );
   const { body } = answer;

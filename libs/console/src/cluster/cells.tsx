@@ -16,34 +16,35 @@ export function Cells({ own, seesAll }: Props): ReactElement {
   const cells: CellReport['others'] = [own, ...own.others].sort((left, right) =>
     left.name.localeCompare(right.name, 'en', { numeric: true }),
   );
-  const total = (cell: string, field: 'alerts' | 'groups'): string => {
-    const loads = data?.tenants.flatMap((each) => (each.cell === cell && each.load) || []) ?? [];
-    return loads.length === 0 ? '–' : formatCount(loads.reduce((sum, load) => sum + load[field], 0));
-  };
   return (
     <section className="list" aria-label="Cells">
       <Table
         className="table stacked cluster-members"
-        head={['Cell', 'State', '#Tenants', '#Alerts', '#Groups']}
+        head={['Cell', 'State', '#Tenants', '#Alerts', '#Load']}
       >
-        {cells.map(({ error, name, tenants }) => (
-          <tr key={name}>
-            <th scope="row">{name}</th>
-            <td className={error === undefined ? 'fill dim' : 'fill warn-text'} title={error}>
-              {error === undefined ? 'reachable' : '✕ unreachable'}{' '}
-              {name === own.name && <span className="tag">its replicas are shown below</span>}
-            </td>
-            <td className="right" data-label="tenants">
-              {formatCount(tenants)}
-            </td>
-            <td className="right" data-label="alerts">
-              {total(name, 'alerts')}
-            </td>
-            <td className="right" data-label="groups">
-              {total(name, 'groups')}
-            </td>
-          </tr>
-        ))}
+        {cells.map(({ error, name, tenants }) => {
+          const listed = data?.cells.find((cell) => cell.name === name);
+          const alerts = data?.tenants.reduce((sum, each) => sum + (each.cell === name ? each.alerts : 0), 0);
+          return (
+            <tr key={name}>
+              <th scope="row">{name}</th>
+              <td className={error === undefined ? 'fill dim' : 'fill warn-text'} title={error}>
+                {error === undefined ? 'reachable' : '✕ unreachable'}
+                {listed?.state === 'drained' && ', drained'}{' '}
+                {name === own.name && <span className="tag">its replicas are shown below</span>}
+              </td>
+              <td className="right" data-label="tenants">
+                {formatCount(tenants)}
+              </td>
+              <td className="right" data-label="alerts">
+                {alerts === undefined ? '–' : formatCount(alerts)}
+              </td>
+              <td className="right" data-label="load" title="The alerts, plus 100 for each tenant">
+                {listed === undefined ? '–' : formatCount(listed.load)}
+              </td>
+            </tr>
+          );
+        })}
       </Table>
     </section>
   );

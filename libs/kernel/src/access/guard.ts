@@ -53,8 +53,9 @@ async function checked(
   const { identity, method, path, trail } = request;
   const about = { tenant: tenant ?? '', action: route.action ?? 'request', object: `${method} ${path}` };
   let isDescribed = false;
-  const audit = ({ failure, ...change }: AuditedChange): void => {
+  const audit = ({ failure, isRepeated, ...change }: AuditedChange): void => {
     isDescribed = true;
+    if (isRepeated === true) return;
     const outcome: Outcome =
       failure === undefined ? { result: 'done' } : { result: 'failed', reason: failure };
     trail?.record(request, { ...about, ...change, ...outcome });

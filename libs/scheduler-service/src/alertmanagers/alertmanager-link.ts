@@ -30,6 +30,8 @@ export interface AlertmanagerLink {
 }
 
 export interface CellChoice {
+  /** Returns the cell that owns the tenant, as far as it is known. */
+  cellOf(tenant: Tenant): string | undefined;
   /** Returns those of the links that must get the alerts of the tenant. */
   linksOf(tenant: Tenant, links: readonly AlertmanagerLink[]): readonly AlertmanagerLink[];
   /** Returns why an alertmanager did not answer the last question about its cell. */

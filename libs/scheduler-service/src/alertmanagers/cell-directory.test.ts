@@ -1,5 +1,5 @@
 import { AppError, noTracer } from '@tocsin/kernel';
-import type { SenderTable, Placement } from '@tocsin/model';
+import type { SenderTable } from '@tocsin/model';
 import { describe, expect, it } from 'vitest';
 import { Delivery } from '../delivery.ts';
 import type { OutgoingAlert } from '../outgoing-alert.ts';
@@ -18,13 +18,17 @@ const alertOf = (key: string, state: 'firing' | 'resolved' = 'firing'): Outgoing
 class Cells {
   readonly world = new World([]);
   readonly meter = new RecordedMeter();
-  table: SenderTable | undefined = { revision: 1, firstCell: 'a', tenants: new Map() };
+  table: SenderTable | undefined = { revision: 1, cellOf: new Map() };
+  /** The tables of the cells that are cut off from the database. */
+  readonly outdated = new Map<string, SenderTable | undefined>();
+  /** These cells refuse all alerts, because they cannot forward them. */
+  readonly refusing = new Set<string>();
   current: readonly OutgoingAlert[] = [];
   readonly #directory;
 
   constructor(names: readonly string[]) {
-    this.place('shop', { cell: 'a' });
-    this.place('search', { cell: 'b' });
+    this.place('shop', 'a');
+    this.place('search', 'b');
     for (const name of names) this.add(name);
     const seams = { timers: this.world.time, logger: this.world.log };
     this.#directory = alertmanagersOfTenants(new CellDirectory(this.world.parts().alertmanagers, seams));
@@ -35,16 +39,23 @@ class Cells {
     const describeCell = (): Promise<object | undefined> =>
       added.mode === 'unreachable'
         ? Promise.reject(new AppError('unavailable', 'connection refused'))
-        : Promise.resolve(cell === '' ? undefined : { cell, table: this.table });
-    const routing = { receivers: [], policies: [], timeIntervals: [], hasTenants: true };
-    Object.assign(added.asLink, { describeCell, listRouting: () => describeCell().then(() => routing) });
+        : Promise.resolve(cell === '' ? undefined : { cell, table: this.outdated.get(cell) ?? this.table });
+    const open = added.asLink.open.bind(added.asLink);
+    const openOrRefuse: typeof open = (handlers) => {
+      const stream = open(handlers);
+      const refuse = (): boolean => {
+        this.world.time.after(1, () => handlers.onEnd(new AppError('unavailable', 'the owner is down')));
+        return true;
+      };
+      return { ...stream, send: (batch) => (this.refusing.has(cell) ? refuse() : stream.send(batch)) };
+    };
+    Object.assign(added.asLink, { describeCell, open: openOrRefuse, listRouting: () => Promise.resolve({}) });
     this.world.alertmanagersChanged();
   }
 
-  place(tenant: string, placement: Omit<Placement, 'version'>): void {
-    const { firstCell, revision, tenants } = this.table as SenderTable;
-    const placed = new Map(tenants).set(tenant, { version: revision, ...placement });
-    this.table = { firstCell, revision: revision + 1, tenants: placed };
+  place(tenant: string, cell: string): void {
+    const { cellOf, revision } = this.table as SenderTable;
+    this.table = { revision: revision + 1, cellOf: new Map(cellOf).set(tenant, cell) };
   }
 
   set(cell: string, mode: FakeAlertmanager['mode']): void {
@@ -80,7 +91,7 @@ class Cells {
 }
 
 describe('delivery to cells', () => {
-  it('sends the alerts of a tenant only to its cell, and those of an unlisted tenant to the first', async () => {
+  it('sends the alerts of a tenant only to its cell, and those of an unlisted tenant to one cell', async () => {
     const cells = new Cells(['a1', 'a2', 'b1']);
     for (const tenant of ['shop', 'search', 'new']) (await cells.deliveryOf(tenant)).push([alertOf(tenant)]);
     expect(await cells.holders('shop')).toBe('a1,a2');
@@ -98,17 +109,51 @@ describe('delivery to cells', () => {
     expect(await cells.holders('x')).toBe('a1,old');
   });
 
-  it('sends to both cells during a move, beginning with all current alerts', async () => {
+  it('sends all current alerts to the new cell, although the old one still answers with its old table', async () => {
     const cells = new Cells(['a1', 'b1']);
     const delivery = await cells.deliveryOf('shop');
     cells.current = [alertOf('before')];
     delivery.push(cells.current);
-    cells.place('shop', { cell: 'a', move: { from: 'a', to: 'b', step: 'copying' } });
-    expect(await cells.holders('before')).toBe('a1,b1');
-    cells.place('shop', { cell: 'b' });
-    await cells.world.time.pass(5_000);
+    cells.outdated.set('a', cells.table);
+    cells.place('shop', 'b');
+    expect(await cells.holders('before', 2_000)).toBe('a1,b1');
     delivery.push([alertOf('after')]);
     expect(await cells.holders('after')).toBe('b1');
+  });
+
+  it('follows the lower revision of a database that was restored', async () => {
+    const cells = new Cells(['a1', 'b1']);
+    const delivery = await cells.deliveryOf('shop');
+    cells.table = { revision: 1, cellOf: new Map([['shop', 'b']]) };
+    await cells.world.time.pass(2_000);
+    delivery.push([alertOf('x')]);
+    expect(await cells.holders('x')).toBe('b1');
+  });
+
+  it.each([24_000, 28_000])(
+    'keeps refused alerts, and ends the back-off at a failover after %i ms',
+    async (downMs) => {
+      const cells = new Cells(['a1', 'b1']);
+      const delivery = await cells.deliveryOf('shop');
+      cells.set('a', 'unreachable');
+      cells.refusing.add('b');
+      cells.current = [alertOf('firing')];
+      delivery.push([...cells.current, alertOf('ended', 'resolved')]);
+      expect(await cells.holders('ended', downMs)).toBe('');
+      cells.refusing.clear();
+      cells.place('shop', 'b');
+      expect(await cells.holders('ended', 2_000)).toBe('b1');
+      expect(await cells.holders('firing', 0)).toBe('b1');
+    },
+  );
+
+  it('sends the current alerts again to a cell that had only forwarded them before it took the tenant', async () => {
+    const cells = new Cells(['a1', 'b1']);
+    cells.set('a', 'unreachable');
+    await cells.deliveryOf('shop');
+    cells.current = [alertOf('firing')];
+    cells.place('shop', 'b');
+    expect(await cells.holders('firing', 2_000)).toBe('b1');
   });
 
   it('hands waiting resolved alerts to the new cell, and does not count them as dropped', async () => {
@@ -116,7 +161,7 @@ describe('delivery to cells', () => {
     const delivery = await cells.deliveryOf('shop');
     cells.set('a', 'hangs');
     delivery.push([alertOf('x', 'resolved')]);
-    cells.place('shop', { cell: 'b' });
+    cells.place('shop', 'b');
     expect(await cells.holders('x')).toBe('b1');
     expect(delivery.waitingResolves().size).toBe(0);
     expect(cells.meter.value('prometheus_notifications_dropped_total', { alertmanager: 'a1' })).toBe(0);
@@ -133,9 +178,9 @@ describe('delivery to cells', () => {
     delivery.push([...cells.current, alertOf('ended', 'resolved')]);
     expect(await cells.holders('firing', 4_000)).toBe('b1,b2');
     expect(delivery.isCutOff).toBe(false);
-    expect([...delivery.waitingResolves().keys()]).toEqual(['ended']);
+    expect(await cells.holders('ended', 0)).toBe('b1,b2');
     cells.set('a', 'accepts');
-    expect(await cells.holders('ended')).toBe('a1,a2,b1,b2');
+    expect(await cells.holders('firing')).toBe('a1,a2,b1,b2');
     delivery.push([alertOf('later')]);
     expect(await cells.holders('later')).toBe('a1,a2');
   });

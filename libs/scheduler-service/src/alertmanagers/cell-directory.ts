@@ -52,8 +52,12 @@ export class CellDirectory implements AlertmanagerDirectory, CellChoice {
     return () => void this.#listeners.delete(changed);
   }
 
+  cellOf(tenant: Tenant): string | undefined {
+    return this.#table?.cellOf.get(tenant);
+  }
+
   linksOf(tenant: Tenant, links: readonly AlertmanagerLink[]): readonly AlertmanagerLink[] {
-    const chosen = replicasOfTenant([...this.#replicas.values()], this.#table, tenant, 'alerts');
+    const chosen = replicasOfTenant([...this.#replicas.values()], this.#table, tenant);
     const targets = new Set(chosen.map(({ link }) => link.target));
     return links.filter(({ target }) => targets.has(target) || !this.#replicas.has(target));
   }
@@ -95,6 +99,8 @@ export class CellDirectory implements AlertmanagerDirectory, CellChoice {
       // A single failure may be a restart, or a moment of overload.
       replica.isGone = replica.error !== undefined;
       replica.error = messageOf(cause);
+      // If the database is restored meanwhile, the replica may return with another table of the same revision.
+      if (replica.isGone) replica.table = undefined;
     }
     if (this.#replicas.get(link.target) !== replica) return;
     const waitMs = replica.cell === '' ? ASK_WITHOUT_CELL_MS : ASK_EVERY_MS;
@@ -112,7 +118,10 @@ export class CellDirectory implements AlertmanagerDirectory, CellChoice {
     for (const cell of cells) if (!before.has(cell)) logger.info('A cell is reachable', { cell });
     for (const cell of before)
       if (!cells.has(cell))
-        logger.warn('No replica of a cell is reachable; other cells get the alerts of its tenants', { cell });
+        logger.warn(
+          'No replica of a cell is reachable; the alerts of its tenants go to another cell, and are retried until they are accepted',
+          { cell },
+        );
     for (const listener of this.#listeners) listener();
   }
 }

@@ -24,7 +24,8 @@ export type Claim =
   | 'C19'
   | 'C20'
   | 'C21'
-  | 'C22';
+  | 'C22'
+  | 'C23';
 
 export interface Violation {
   readonly claim: Claim;

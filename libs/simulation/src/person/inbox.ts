@@ -32,29 +32,9 @@ interface PagerEvent {
 
 type Said = Omit<Message, 'at' | 'to'>;
 
-/** Returns whether a cell runs the tenant without its state: it stands in, or has not made its first copy in a move. */
-export function watchForMissingState({ alertmanagers, world }: Universe): () => boolean {
-  const complete = new WeakSet<object>();
-  const isMissing = (): boolean => {
-    const tenants = alertmanagers.flatMap(
-      (each) => (each.state === 'up' && each.running.tenants.find('')) || [],
-    );
-    for (const each of tenants)
-      if (each.role === 'owner' && each.otherCell?.awaitedCell === undefined) complete.add(each);
-    return tenants.some((each) => each.role !== undefined && !complete.has(each));
-  };
-  const watch = (): void => void world.timers.after(1_000, () => (isMissing(), watch()));
-  watch();
-  return isMissing;
-}
-
 /** Adds each message to `messages`. It refuses requests while the sink of the universe does. */
 export const inbox =
-  (
-    { alertmanagers, sink, trace, world }: Universe,
-    messages: Message[],
-    isStateMissing?: () => boolean,
-  ): WebServer =>
+  ({ sink, trace, world }: Universe, messages: Message[]): WebServer =>
   ({ path, body }) => {
     if (sink.mode !== 'works') return { status: 404, body: 'no such channel' };
     const payload = JSON.parse(body) as Webhook | PagerEvent | SlackMessage;
@@ -63,12 +43,8 @@ export const inbox =
         ? readSlack(payload)
         : ['dedup_key' in payload ? readEvent(payload) : readWebhook(payload)];
     const to = path.slice(1) as Message['to'];
-    const inCells = alertmanagers.filter(({ cell, state }) => cell !== undefined && state === 'up');
-    const isWithoutState = isStateMissing?.() === true;
-    const isDuringMove =
-      inCells.length > 0 && inCells.every(({ cells }) => cells.placementOf('').move !== undefined);
     for (const said of all) {
-      messages.push({ at: world.now, to, isDuringMove, isWithoutState, ...said });
+      messages.push({ at: world.now, to, ...said });
       const kind = `${said.incident === undefined ? 'chat' : 'pager'}${said.isEscalation ? ', escalation' : ''}${said.isReplay ? ', replay' : ''}`;
       trace.add(
         'sink',

@@ -80,23 +80,15 @@ function* falseEnds({ story, subjects, messages }: View): Iterable<Violation> {
     for (const subject of subjects) {
       const { name } = subject;
       const span = reportedSpans(subject).find((each) => contains(each, at));
-      if (span === undefined) continue;
-      const isKnown = at > knownAt(subject, span.from);
-      // During a move, a cell that is cut off closes no incident, so it need not know of the alert (ADR 190).
-      // An owner learns from the database what a stand-in has notified (ADR 197).
-      const isGuarded = message.isDuringMove === true || story.isStandingIn === true;
-      if (!isKnown && !(isGuarded && isSplit(story, at))) continue;
-      const learnedAt = isKnown || message.isDuringMove === true ? at : at - TRAVEL_MS;
+      if (span === undefined || at <= knownAt(subject, span.from)) continue;
       const fact = `${name}, which has fired since ${span.from} ms`;
       const isMuted = mutedSpans(story, subject, subjects).some((each) => contains(each, at));
       // An incident only contains the episodes that it was notified of (ADR 117).
       // A muted alert keeps the incident open only if every replica knows that it is in there (ADR 128).
       const known = isMuted ? incident.filter((each) => !isSplit(story, each.at)) : incident;
-      if (isKnown && resolved.includes(name))
+      if (resolved.includes(name))
         yield { claim: 'C15', at, what: `${channelOf(message)} got "resolved" for ${fact}` };
-      else if (
-        known.some((each) => each.at >= span.from && each.at <= learnedAt && each.firing.includes(name))
-      )
+      else if (known.some((each) => each.at >= span.from && each.firing.includes(name)))
         yield { claim: 'C15', at, what: `${channelOf(message)} closed the incident of ${fact}` };
     }
   }

@@ -6,11 +6,10 @@
  */
 import { pick, schedule, type Fault, type FaultKind } from '../faults.ts';
 import type { AlertmanagerProcess } from '../world/alertmanager-process.ts';
-import { Operator, type Wish } from '../world/operator.ts';
 import type { Sabotage } from '../world/sabotage.ts';
 import { Universe, type Topology } from '../world/universe.ts';
 import { configurationOf, rulesOf } from './configuration.ts';
-import { inbox, watchForMissingState } from './inbox.ts';
+import { inbox } from './inbox.ts';
 import { dataSource, startPrometheus } from './senders.ts';
 import { contains } from './spans.ts';
 import { nameOf, type Acknowledgement, type Message, type Mute, type Span, type Story } from './story.ts';
@@ -25,7 +24,6 @@ export interface Script extends Pick<
   | 'senderOutages'
   | 'senderSkewMs'
   | 'resends'
-  | 'isStandingIn'
 > {
   readonly topology: Topology;
   readonly isBalanced: boolean;
@@ -37,17 +35,9 @@ export interface Script extends Pick<
   readonly skewsMs: readonly number[];
   /** Somebody acknowledges all that the group has at `from`. */
   readonly acknowledgements: readonly (Span & { readonly group: string })[];
-  /** Somebody moves the tenant between two cells. See `Operator` for `fileDelayMs`. */
-  readonly moves?: {
-    readonly wishes: readonly (Wish & { readonly at: number })[];
-    readonly fileDelayMs: number | undefined;
-  };
 }
 
 export interface Played {
-  readonly operator: Operator | undefined;
-  /** The silences that a replica has confirmed, until their planned end. */
-  readonly silenced: readonly Mute[];
   readonly universe: Universe;
   readonly story: Story;
   readonly messages: readonly Message[];
@@ -69,10 +59,8 @@ export async function play(script: Script, seed: number, sabotage?: Sabotage): P
     replica.skewMs = script.skewsMs[index] ?? 0;
   }
   const messages: Message[] = [];
-  web.serve('inbox', inbox(universe, messages, script.moves && watchForMissingState(universe)));
+  web.serve('inbox', inbox(universe, messages));
   web.serve('prometheus', dataSource(universe, script));
-  const operator = script.moves && new Operator(universe, script.moves.fileDelayMs);
-  for (const { at, ...wish } of script.moves?.wishes ?? []) world.at(at, () => operator?.move(wish));
   const reports = startPrometheus(universe, script, script);
   const people = new People(universe, script);
   schedule(universe, faults);
@@ -91,7 +79,7 @@ export async function play(script: Script, seed: number, sabotage?: Sabotage): P
     reports,
   };
   const all = [...messages, ...clockWarnings(universe)].toSorted((left, right) => left.at - right.at);
-  return { operator, silenced: people.confirmed, universe, story, messages: all };
+  return { universe, story, messages: all };
 }
 
 const spansOf = (faults: readonly Fault[], ...kinds: readonly FaultKind[]): readonly Span[] =>
@@ -133,7 +121,6 @@ function narrate({ trace, world }: Universe, script: Script, timings: readonly M
 /** Silences, acknowledges and resends as the script says, and remembers what has worked. */
 class People {
   readonly silences: Mute[] = [];
-  readonly confirmed: Mute[] = [];
   readonly acknowledgements: Acknowledgement[] = [];
   readonly #universe: Universe;
   readonly #script: Script;
@@ -165,7 +152,6 @@ class People {
       createdBy: 'nina',
       comment: 'planned',
     });
-    if (answer?.status === 200) this.confirmed.push({ ...silence, from: world.now, until });
     if (!isExpired || answer?.status !== 200 || typeof answer.body !== 'string') return;
     const { silenceID } = JSON.parse(answer.body) as { silenceID: string };
     const expire = async (): Promise<void> => {

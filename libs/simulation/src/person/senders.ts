@@ -35,16 +35,6 @@ export function dataSource(
   };
 }
 
-/** During a move, a cell that is cut off from the other one lets no alert time out, so one side is enough (ADR 182). */
-function isBridged(replicas: Universe['alertmanagers'], side: readonly string[]): boolean {
-  const cell = replicas.find(({ name }) => side.includes(name))?.cell;
-  return (
-    cell !== undefined &&
-    replicas.every((each) => (each.cell === cell) === side.includes(each.name)) &&
-    replicas.every((each) => each.isReady && each.cells.placementOf('').move !== undefined)
-  );
-}
-
 /** This decides which replicas a request reaches. See `Script`. */
 interface Paths {
   readonly faults: readonly Fault[];
@@ -58,7 +48,7 @@ interface Paths {
  */
 export function startPrometheus(
   { alertmanagers, world }: Universe,
-  story: Pick<Story, 'isStandingIn' | 'lengthMs' | 'problems' | 'senderOutages' | 'senderSkewMs' | 'timers'>,
+  story: Pick<Story, 'lengthMs' | 'problems' | 'senderOutages' | 'senderSkewMs' | 'timers'>,
   { faults, isBalanced, isSenderCutOff }: Paths,
 ): Story['reports'] {
   const { lengthMs, senderOutages, senderSkewMs, timers } = story;
@@ -80,7 +70,6 @@ export function startPrometheus(
     const keepers = targets.filter(staysConnected);
     const isOnEachSide = partitions
       .filter(({ at, until }) => at < now + timers.validMs && now < until)
-      .filter(({ nodes }) => story.isStandingIn !== true && !isBridged(alertmanagers, nodes))
       .every(({ nodes }) => new Set(keepers.map(({ name }) => nodes.includes(name))).size === 2);
     const isKept = alertmanagers.length === 1 || (keepers.length > 0 && isOnEachSide);
     const alerts = due.flatMap((problem) => {

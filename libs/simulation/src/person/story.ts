@@ -82,8 +82,6 @@ export interface Story {
   readonly restarts: readonly Span[];
   /** Some replicas cannot reach the others. */
   readonly partitions: readonly Partition[];
-  /** The partitions separate two cells that both reach the database, and no tenant moves. */
-  readonly isStandingIn?: boolean;
   readonly sourceOutages: readonly SourceOutage[];
   /** The Prometheus server sends nothing. */
   readonly senderOutages: readonly Span[];
@@ -113,10 +111,6 @@ export interface Message {
   readonly isReplay: boolean;
   /** Messages that say the same about the same episodes have equal contents. */
   readonly content: string;
-  /** When the message arrived, a cell was standing in, or had not yet made its first copy in a move. */
-  readonly isWithoutState?: boolean;
-  /** When the message arrived, every running replica knew that the tenant was moving. */
-  readonly isDuringMove?: boolean;
 }
 
 export const nameOf = ({ group, instance }: Pick<Problem, 'group' | 'instance'>): string =>

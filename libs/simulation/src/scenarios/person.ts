@@ -4,7 +4,6 @@ import {
   between,
   clockJump,
   crash,
-  databaseOutage,
   partition,
   pick,
   replace,
@@ -324,132 +323,6 @@ function withRemediesAndRestarts(random: Random): Script {
   return { ...script, faults };
 }
 
-/** The last move must finish within this time, in which nothing fails. */
-const LAST_MOVE_MS = 3 * MINUTE_MS;
-
-/** The tenant moves between two cells again and again. Some moves are interrupted, and then continued or undone. */
-function withMoves(random: Random): Script {
-  const script = everyday(random, 10 * MINUTE_MS);
-  const isStoreShared = isOneIn(random, 2);
-  const wishes: NonNullable<Script['moves']>['wishes'][number][] = [];
-  let to = 'a';
-  const lastAt = script.lengthMs - LAST_MOVE_MS + 30_000;
-  for (let at = between(random, FIRST_MS, 120_000); at < lastAt; at += between(random, 2_000, 150_000)) {
-    if (wishes.at(-1)?.stopsAt === undefined || isOneIn(random, 2)) to = to === 'a' ? 'b' : 'a';
-    wishes.push({
-      at,
-      to,
-      stopsAt: isOneIn(random, 2) ? undefined : pick(random, ['copying', 'leading'] as const),
-    });
-  }
-  wishes.push({ at: lastAt, to: pick(random, ['a', 'b']) });
-  return {
-    ...script,
-    topology: {
-      ...script.topology,
-      alertmanagers: pick(random, [2, 4, 4]),
-      cells: ['a', 'b'],
-      isStoreShared,
-    },
-    // A reminder after a mute would look like a duplicate.
-    timers: { ...script.timers, notifiesAfterMute: false },
-    moves: { wishes, fileDelayMs: isStoreShared ? undefined : pick(random, [0, 5_000, 20_000]) },
-  };
-}
-
-const beforeLastMove = ({ lengthMs }: Script, faults: readonly Fault[]): readonly Fault[] =>
-  faults.filter(({ until }) => until < lengthMs - LAST_MOVE_MS);
-
-const databaseOutages = (random: Random, script: Script): readonly Fault[] =>
-  script.topology.isStoreShared && isOneIn(random, 2)
-    ? spans(random, script.lengthMs, [20_000, 200_000], [200_000]).map(({ from, until }) =>
-        databaseOutage(from, until - from),
-      )
-    : [];
-
-function withMovesAndCrashes(random: Random): Script {
-  const script = withMoves(random);
-  const { alertmanagers } = script.topology;
-  // Most crashes hit a move that has just begun. A disk is only lost if a peer has the same state.
-  let calmAt = 0;
-  const crashes = (script.moves?.wishes ?? []).flatMap((wish) => {
-    const at = wish.at + random.below(15_000);
-    if (at < calmAt) return [];
-    const fault = pick(random, alertmanagers > 2 ? [crash, restart, replace] : [crash, restart]);
-    const planned = fault(pick(random, names('am', alertmanagers)), at, between(random, 500, 30_000));
-    calmAt = planned.until + 30_000;
-    return [planned];
-  });
-  const faults = beforeLastMove(script, [...crashes, ...databaseOutages(random, script)]);
-  return { ...script, isBalanced: false, faults };
-}
-
-function withMovesAndPartitions(random: Random): Script {
-  const script = withMoves(random);
-  const replicas = names('am', script.topology.alertmanagers);
-  const half = replicas.length / 2;
-  const isBetweenCells = !isOneIn(random, 3);
-  let calmAt = 0;
-  const cuts = (script.moves?.wishes ?? []).flatMap((wish) => {
-    const at = wish.at + random.below(40_000);
-    if (at < calmAt) return [];
-    const side = isBetweenCells
-      ? pick(random, [replicas.slice(0, half), replicas.slice(half)])
-      : [pick(random, replicas)];
-    const others = replicas.filter((name) => !side.includes(name));
-    const cut = partition(
-      side,
-      others,
-      at,
-      between(random, 1_000, pick(random, [20_000, 240_000])),
-      isOneIn(random, 4),
-    );
-    calmAt = cut.until + 30_000;
-    return [cut];
-  });
-  const faults = beforeLastMove(script, [...cuts, ...databaseOutages(random, script)]);
-  return { ...script, isBalanced: false, isSenderCutOff: isOneIn(random, 2), faults };
-}
-
-/** The partition is so long that alerts would time out in the cell that the sender no longer reaches. */
-function withSplitMove(random: Random): Script {
-  const script = withMoves(random);
-  const replicas = names('am', script.topology.alertmanagers);
-  const [a, b] = [replicas.slice(0, replicas.length / 2), replicas.slice(replicas.length / 2)];
-  const at = between(random, 150_000, 200_000);
-  const stopsAt = pick(random, ['copying', 'leading'] as const);
-  const isLeaderCutOff = !isOneIn(random, 3);
-  const [left, right] = (stopsAt === 'copying') === isLeaderCutOff ? [a, b] : [b, a];
-  const wishes = [
-    { at: FIRST_MS, to: 'b', stopsAt },
-    { at: at + 60_000, to: pick(random, ['a', 'b']) },
-  ];
-  return {
-    ...script,
-    moves: { wishes, fileDelayMs: script.moves?.fileDelayMs },
-    isBalanced: false,
-    isSenderCutOff: true,
-    faults: [partition(left, right, at, between(random, 200_000, 260_000))],
-  };
-}
-
-/** The tenant stays in cell a. Cell b cannot reach it, and gets some or all of the alerts. The database works. */
-function withStandIn(random: Random): Script {
-  const script = everyday(random, 12 * MINUTE_MS);
-  const alertmanagers = pick(random, [2, 2, 4]);
-  const replicas = names('am', alertmanagers);
-  const [a, b] = [replicas.slice(0, alertmanagers / 2), replicas.slice(alertmanagers / 2)];
-  const isBalanced = isOneIn(random, 2);
-  return {
-    ...script,
-    topology: { ...script.topology, alertmanagers, cells: ['a', 'b'], isStoreShared: true },
-    isBalanced,
-    isSenderCutOff: !isBalanced,
-    isStandingIn: true,
-    faults: [partition(a, b, between(random, 60_000, 240_000), between(random, 240_000, 400_000))],
-  };
-}
-
 const scenario = (name: string, about: string, script: (random: Random) => Script): PersonScenario => ({
   name,
   about,
@@ -478,9 +351,4 @@ export const personScenarios: readonly PersonScenario[] = [
     ...scenario('remedies-restart', 'replicas restart while ends and digests wait', withRemediesAndRestarts),
     isCompared: true,
   },
-  scenario('move', 'the tenant moves between cells, and moves are interrupted and undone', withMoves),
-  scenario('move-crash', 'replicas and the database fail while the tenant moves', withMovesAndCrashes),
-  scenario('move-partition', 'cells or replicas are cut off while the tenant moves', withMovesAndPartitions),
-  scenario('move-split', 'the cells of an interrupted move are cut off from each other', withSplitMove),
-  scenario('stand-in', 'a cell stands in for an owner that runs and notifies, too', withStandIn),
 ];

@@ -4,7 +4,7 @@ import { run } from '../run.ts';
 import { scenarios } from './scenarios.ts';
 
 const SEEDS = 2;
-const quick = scenarios.filter((scenario) => !scenario.isOnlyNightly && !('script' in scenario));
+const quick = scenarios.filter((scenario) => !scenario.isOnlyNightly && 'plan' in scenario);
 
 describe.each(quick.map((scenario) => [scenario.name, scenario] as const))('%s', (_, scenario) => {
   it(`keeps every promise although ${scenario.about}`, async () => {

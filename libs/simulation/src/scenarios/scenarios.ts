@@ -25,10 +25,11 @@ import {
   type Fault,
 } from '../faults.ts';
 import type { Random } from '@tocsin/kernel';
-import type { Nodes, PersonScenario, Plan, Scenario } from '../run.ts';
+import type { AnyScenario, Nodes, Plan, Scenario } from '../run.ts';
 import { STORM_WAIT_MS, timings } from '../timings.ts';
 import { DISCOVERED_AFTER_MS, type Targets } from '../world/prometheus.ts';
 import type { Topology } from '../world/universe.ts';
+import { cellScenarios } from './cells.ts';
 import { personScenarios } from './person.ts';
 import { starvation } from './starvation.ts';
 
@@ -586,7 +587,7 @@ const anything: Scenario = onlyNightly(
   ),
 );
 
-export const scenarios: readonly (Scenario | PersonScenario)[] = [
+export const scenarios: readonly AnyScenario[] = [
   calm,
   embedded,
   codecs,
@@ -622,4 +623,5 @@ export const scenarios: readonly (Scenario | PersonScenario)[] = [
   rolled,
   anything,
   ...personScenarios,
+  ...cellScenarios,
 ];

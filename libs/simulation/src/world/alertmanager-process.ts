@@ -55,7 +55,7 @@ import { costs } from './cpu.ts';
 import { foreignCluster } from './foreign-cluster.ts';
 import { Process } from './process.ts';
 import { receiversParts } from './receivers-process.ts';
-import { sabotagedCellLink, sabotagedCluster, sabotagedReceivers } from './sabotage.ts';
+import { sabotagedCluster, sabotagedReceivers } from './sabotage.ts';
 import type { Universe } from './universe.ts';
 
 const codecs: ReadonlyMap<string, ChannelCodec> = new Map([
@@ -142,6 +142,11 @@ export class AlertmanagerProcess extends Process<Universe> {
     return this.#cells;
   }
 
+  /** Calls `read` at once, or after a pause, as for a request that waits in a socket. */
+  whenRunning(read: () => void): void {
+    this.main.deliver(read);
+  }
+
   /** Pauses a single thread, like a busy main loop or a worker without CPU time. */
   stall(thread: 'main' | 'worker', forMs: number): void {
     const stalled = thread === 'main' ? this.main : this.#worker;
@@ -197,23 +202,19 @@ export class AlertmanagerProcess extends Process<Universe> {
   #cellParts(): CellParts | undefined {
     const { address, cell: name, disk, main, universe } = this;
     if (name === undefined) return undefined;
-    const [first = name, ...others] = new Set(universe.alertmanagers.flatMap(({ cell }) => cell ?? []));
-    const initial = this.setUp.cell?.initial ?? [first, ...others];
     return {
       name,
-      initial,
-      addresses: universe.alertmanagers.filter(({ cell }) => cell === name).map((each) => each.address),
+      address: () => address,
       table: {
-        store: universe.database.textsFor(main),
+        store: universe.database.textsFor(main, address),
         copy: {
           read: () => Promise.resolve(disk.copies.get('cells')),
           write: (content) => Promise.resolve(void disk.copies.set('cells', content)),
         },
       },
-      rows: new CellRows(name, initial[0]),
-      dial: (target) =>
-        sabotagedCellLink(universe.rpc.link({ address, thread: main }, target), () => universe.sabotage),
-      resolve: (host) => noNames.resolve(host),
+      leases: universe.database.leasesFor(main, address),
+      rows: new CellRows(name),
+      dial: (target) => universe.rpc.link({ address, thread: main }, target),
       ...this.setUp.cell,
     };
   }
@@ -223,8 +224,14 @@ export class AlertmanagerProcess extends Process<Universe> {
     if (universe.sabotage === 'amnesia') return amnesia;
     const files = universe.sabotage === 'no-files' ? amnesia : this.disk.mountedBy(main);
     if (!this.#hasDatabase) return files;
-    const stores = { database: universe.database.mountedBy(main), files };
-    return databaseWithFiles({ ...(rows?.beneath(stores) ?? stores), clock, timers, logger, meter });
+    const stores = { database: universe.database.mountedBy(main, this.address), files };
+    return databaseWithFiles({
+      ...(rows?.beneath(stores, stores.database) ?? stores),
+      clock,
+      timers,
+      logger,
+      meter,
+    });
   }
 
   /** Like in the app, the receivers run in this process if there is no address of a receivers service. */

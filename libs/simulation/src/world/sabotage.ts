@@ -3,7 +3,7 @@
  * and do not change its code.
  */
 import type { ClusterPort } from '@tocsin/cluster';
-import type { CallOptions, RpcLink, RpcStream, StreamHandlers, RpcMethod } from '@tocsin/kernel';
+import type { RpcLink, RpcStream, StreamHandlers, RpcMethod } from '@tocsin/kernel';
 import type { NotifyOutcome, NotifyRequest } from '@tocsin/contracts';
 
 export type Sabotage =
@@ -28,13 +28,7 @@ export type Sabotage =
   /** The metric of an exceeded limit is increased. */
   | 'overflow'
   /** Random numbers do not depend on the seed. */
-  | 'real-chance'
-  /** Cells copy no log entries, silences or records from each other. */
-  | 'bridge-without-entries'
-  /** A cell that does not answer counts as having confirmed a timeout, and as having no further alerts. */
-  | 'bridge-without-patience'
-  /** Cells do not tell each other what they are sending. */
-  | 'bridge-without-leases';
+  | 'real-chance';
 
 export function sabotagedCluster(cluster: ClusterPort, sabotage: Sabotage | undefined): ClusterPort {
   const isDeafTo = (channel: string): boolean =>
@@ -84,40 +78,6 @@ export function sabotagedReceivers(link: RpcLink, sabotage: Sabotage | undefined
         },
       };
     },
-    close: () => link.close(),
-  };
-}
-
-/** The sabotage is read for each call, because a link may be opened before a test sets it. */
-export function sabotagedCellLink(link: RpcLink, sabotageNow: () => Sabotage | undefined): RpcLink {
-  const outputOf = (call: string, part: string | undefined): object | undefined => {
-    const sabotage = sabotageNow();
-    const isImpatient = sabotage === 'bridge-without-patience';
-    if ((sabotage === 'bridge-without-entries' && part === 'entries') || (isImpatient && call === 'compare'))
-      return { listed: [], ageMs: 0, isRunning: true };
-    if (isImpatient && call === 'ends') return [];
-    const isFree = isImpatient || sabotage === 'bridge-without-leases';
-    return isFree && call === 'lease' ? { isBusy: false } : undefined;
-  };
-  return {
-    target: link.target,
-    call: <Req, Res>(method: RpcMethod<Req, Res>, request: Req, options: CallOptions): Promise<Res> => {
-      if (sabotageNow()?.startsWith('bridge') !== true) return link.call(method, request, options);
-      const { input: text, method: name } = request as { readonly input: string; readonly method: string };
-      // A replica that fails a ping is not called at all.
-      if (name === 'ping') return Promise.resolve({ output: 'null', body: new Uint8Array() } as Res);
-      if (name !== 'bridge') return link.call(method, request, options);
-      const { call, input, placement } = JSON.parse(text) as {
-        readonly call: string;
-        readonly input: { readonly part?: string };
-        readonly placement: unknown;
-      };
-      const output = outputOf(call, input.part);
-      if (output === undefined) return link.call(method, request, options);
-      const answer = { output, placement, replica: link.target, members: [] };
-      return Promise.resolve({ output: JSON.stringify(answer), body: new Uint8Array() } as Res);
-    },
-    openStream: (method, handlers) => link.openStream(method, handlers),
     close: () => link.close(),
   };
 }

@@ -10,35 +10,59 @@ import type { Topology } from './universe.ts';
 export class TestCells extends TestCluster {
   /** The configurations of the tenants besides the default one. Changes take effect at a start or reload. */
   readonly files: Map<Tenant, string>;
+  /** By the name of a cell, the tenants whose configuration is invalid there. */
+  readonly invalid: Map<string | undefined, readonly Tenant[]> = new Map();
 
-  constructor(tenants: readonly Tenant[], topology: Partial<Topology> = {}) {
+  constructor(tenants: readonly Tenant[], topology: Partial<Topology> = {}, seed = 1) {
     // A receivers replica would hide duplicates.
-    super({
+    const usual = {
       alertmanagers: 4,
       cells: ['a', 'b'],
       isStoreShared: true,
       receivers: 0,
       withCodecs: true,
-      ...topology,
-    });
+    };
+    super({ ...usual, ...topology }, seed);
     this.files = new Map(tenants.map((tenant) => [tenant, this.universe.configuration]));
-    const source: TenantSource = {
+    for (const replica of this.universe.alertmanagers) replica.setUp = { tenants: this.#sourceOf(replica) };
+  }
+
+  #sourceOf(replica: AlertmanagerProcess): TenantSource {
+    const isInvalid = (tenant: Tenant): boolean => this.invalid.get(replica.cell)?.includes(tenant) === true;
+    return {
       folder: '',
       list: () =>
         Promise.resolve(
           [...this.files].map(([tenant, text]) => ({
             tenant,
             path: `${tenant}.yml`,
-            read: () => Promise.resolve(text),
+            read: () => Promise.resolve(isInvalid(tenant) ? 'route: {receiver: missing}' : text),
           })),
         ),
       readTemplates: () => Promise.resolve([]),
     };
-    for (const replica of this.universe.alertmanagers) replica.setUp = { tenants: source };
   }
 
   replicasOf(cell: string): readonly AlertmanagerProcess[] {
     return this.universe.alertmanagers.filter((each) => each.cell === cell);
+  }
+
+  /** Starts cell `a` first and adds the tenants last, so that they live in the cells in turns, from the default one on. */
+  async startInTurns(replicas: readonly AlertmanagerProcess[] = this.universe.alertmanagers): Promise<void> {
+    const files = [...this.files];
+    this.files.clear();
+    for (const replica of this.replicasOf('a')) replica.start();
+    await this.run(5_000);
+    for (const replica of replicas) replica.start();
+    await this.run(25_000);
+    for (const [tenant, text] of files) this.files.set(tenant, text);
+    await this.reload();
+    await this.run(5_000);
+  }
+
+  async reload(): Promise<void> {
+    const up = this.universe.alertmanagers.filter(({ state }) => state === 'up');
+    await this.settled(Promise.allSettled(up.map(({ running }) => running.reload())));
   }
 
   /** Cuts the network between two cells. Both still reach the database and the receivers. */
@@ -66,7 +90,6 @@ export const withCells = (
 ): Promise<void> =>
   withoutRealWorld(async () => {
     const cells = new TestCells(tenants, topology);
-    cells.universe.start();
-    await cells.run(30_000);
+    await cells.startInTurns();
     await test(cells);
   });

@@ -16,8 +16,8 @@ const USUAL: Topology = {
 export class TestCluster {
   readonly universe: Universe;
 
-  constructor(topology: Partial<Topology>) {
-    this.universe = new Universe({ seed: 1, topology: { ...USUAL, ...topology }, troubles: [] });
+  constructor(topology: Partial<Topology>, seed = 1) {
+    this.universe = new Universe({ seed, topology: { ...USUAL, ...topology }, troubles: [] });
   }
 
   get now(): WallMs {

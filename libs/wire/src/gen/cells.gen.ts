@@ -5,7 +5,7 @@ import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegen
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
 import type { Message } from "@bufbuild/protobuf";
 export const file_tocsin_alertmanager_v1_cells: GenFile = /*@__PURE__*/
-  fileDesc("CiJ0b2NzaW4vYWxlcnRtYW5hZ2VyL3YxL2NlbGxzLnByb3RvEhZ0b2NzaW4uYWxlcnRtYW5hZ2VyLnYxIi0KE0dldENlbGxUYWJsZVJlcXVlc3QSFgoOa25vd25fcmV2aXNpb24YASABKAMixwEKFEdldENlbGxUYWJsZVJlc3BvbnNlEgwKBGNlbGwYASABKAkSEgoKZmlyc3RfY2VsbBgCIAEoCRIQCghyZXZpc2lvbhgDIAEoAxIUCgxpc191bmNoYW5nZWQYBCABKAgSKwoFY2VsbHMYBSADKAsyHC50b2NzaW4uYWxlcnRtYW5hZ2VyLnYxLkNlbGwSOAoHdGVuYW50cxgGIAMoCzInLnRvY3Npbi5hbGVydG1hbmFnZXIudjEuVGVuYW50UGxhY2VtZW50IicKBENlbGwSDAoEbmFtZRgBIAEoCRIRCglhZGRyZXNzZXMYAiADKAkicgoPVGVuYW50UGxhY2VtZW50Eg4KBnRlbmFudBgBIAEoCRIMCgRjZWxsGAIgASgJEg8KB3ZlcnNpb24YAyABKAMSMAoEbW92ZRgEIAEoCzIiLnRvY3Npbi5hbGVydG1hbmFnZXIudjEuVGVuYW50TW92ZSI0CgpUZW5hbnRNb3ZlEgwKBGZyb20YASABKAkSCgoCdG8YAiABKAkSDAoEc3RlcBgDIAEoCSI3CghDZWxsQ2FsbBIOCgZtZXRob2QYASABKAkSDQoFaW5wdXQYAiABKAkSDAoEYm9keRgDIAEoDCIqCgpDZWxsQW5zd2VyEg4KBm91dHB1dBgBIAEoCRIMCgRib2R5GAIgASgMMsoBCgtDZWxsU2VydmljZRJpCgxHZXRDZWxsVGFibGUSKy50b2NzaW4uYWxlcnRtYW5hZ2VyLnYxLkdldENlbGxUYWJsZVJlcXVlc3QaLC50b2NzaW4uYWxlcnRtYW5hZ2VyLnYxLkdldENlbGxUYWJsZVJlc3BvbnNlElAKCENhbGxDZWxsEiAudG9jc2luLmFsZXJ0bWFuYWdlci52MS5DZWxsQ2FsbBoiLnRvY3Npbi5hbGVydG1hbmFnZXIudjEuQ2VsbEFuc3dlcmIGcHJvdG8z");
+  fileDesc("CiJ0b2NzaW4vYWxlcnRtYW5hZ2VyL3YxL2NlbGxzLnByb3RvEhZ0b2NzaW4uYWxlcnRtYW5hZ2VyLnYxIi0KE0dldENlbGxUYWJsZVJlcXVlc3QSFgoOa25vd25fcmV2aXNpb24YASABKAMihgEKFEdldENlbGxUYWJsZVJlc3BvbnNlEgwKBGNlbGwYASABKAkSEAoIcmV2aXNpb24YAiABKAMSFAoMaXNfdW5jaGFuZ2VkGAMgASgIEjgKB3RlbmFudHMYBCADKAsyJy50b2NzaW4uYWxlcnRtYW5hZ2VyLnYxLlRlbmFudFBsYWNlbWVudCIvCg9UZW5hbnRQbGFjZW1lbnQSDgoGdGVuYW50GAEgASgJEgwKBGNlbGwYAiABKAkiNwoIQ2VsbENhbGwSDgoGbWV0aG9kGAEgASgJEg0KBWlucHV0GAIgASgJEgwKBGJvZHkYAyABKAwiKgoKQ2VsbEFuc3dlchIOCgZvdXRwdXQYASABKAkSDAoEYm9keRgCIAEoDDLKAQoLQ2VsbFNlcnZpY2USaQoMR2V0Q2VsbFRhYmxlEisudG9jc2luLmFsZXJ0bWFuYWdlci52MS5HZXRDZWxsVGFibGVSZXF1ZXN0GiwudG9jc2luLmFsZXJ0bWFuYWdlci52MS5HZXRDZWxsVGFibGVSZXNwb25zZRJQCghDYWxsQ2VsbBIgLnRvY3Npbi5hbGVydG1hbmFnZXIudjEuQ2VsbENhbGwaIi50b2NzaW4uYWxlcnRtYW5hZ2VyLnYxLkNlbGxBbnN3ZXJiBnByb3RvMw");
 export type GetCellTableRequest = Message<"tocsin.alertmanager.v1.GetCellTableRequest"> & {
   knownRevision: bigint;
 };
@@ -13,48 +13,31 @@ export const GetCellTableRequestSchema: GenMessage<GetCellTableRequest> = /*@__P
   messageDesc(file_tocsin_alertmanager_v1_cells, 0);
 export type GetCellTableResponse = Message<"tocsin.alertmanager.v1.GetCellTableResponse"> & {
   cell: string;
-  firstCell: string;
   revision: bigint;
   isUnchanged: boolean;
-  cells: Cell[];
   tenants: TenantPlacement[];
 };
 export const GetCellTableResponseSchema: GenMessage<GetCellTableResponse> = /*@__PURE__*/
   messageDesc(file_tocsin_alertmanager_v1_cells, 1);
-export type Cell = Message<"tocsin.alertmanager.v1.Cell"> & {
-  name: string;
-  addresses: string[];
-};
-export const CellSchema: GenMessage<Cell> = /*@__PURE__*/
-  messageDesc(file_tocsin_alertmanager_v1_cells, 2);
 export type TenantPlacement = Message<"tocsin.alertmanager.v1.TenantPlacement"> & {
   tenant: string;
   cell: string;
-  version: bigint;
-  move?: TenantMove | undefined;
 };
 export const TenantPlacementSchema: GenMessage<TenantPlacement> = /*@__PURE__*/
-  messageDesc(file_tocsin_alertmanager_v1_cells, 3);
-export type TenantMove = Message<"tocsin.alertmanager.v1.TenantMove"> & {
-  from: string;
-  to: string;
-  step: string;
-};
-export const TenantMoveSchema: GenMessage<TenantMove> = /*@__PURE__*/
-  messageDesc(file_tocsin_alertmanager_v1_cells, 4);
+  messageDesc(file_tocsin_alertmanager_v1_cells, 2);
 export type CellCall = Message<"tocsin.alertmanager.v1.CellCall"> & {
   method: string;
   input: string;
   body: Uint8Array;
 };
 export const CellCallSchema: GenMessage<CellCall> = /*@__PURE__*/
-  messageDesc(file_tocsin_alertmanager_v1_cells, 5);
+  messageDesc(file_tocsin_alertmanager_v1_cells, 3);
 export type CellAnswer = Message<"tocsin.alertmanager.v1.CellAnswer"> & {
   output: string;
   body: Uint8Array;
 };
 export const CellAnswerSchema: GenMessage<CellAnswer> = /*@__PURE__*/
-  messageDesc(file_tocsin_alertmanager_v1_cells, 6);
+  messageDesc(file_tocsin_alertmanager_v1_cells, 4);
 export const CellService: GenService<{
   getCellTable: {
     methodKind: "unary";

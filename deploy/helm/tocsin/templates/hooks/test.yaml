@@ -1,5 +1,9 @@
 {{- $like := ternary "console" "alertmanager" (eq .Values.mode "scheduler") }}
 {{- $alertmanagers := include "tocsin.alertmanagers" . | fromYaml }}
+{{- $hosts := list $alertmanagers.host }}
+{{- range without (include "tocsin.cells" . | fromYamlArray) "alertmanager" }}
+  {{- $hosts = append $hosts (print (include "tocsin.name" $) "-" .) }}
+{{- end }}
 apiVersion: v1
 kind: Pod
 metadata: {{- include "tocsin.metadata" (list . "test") | nindent 2 }}
@@ -29,7 +33,10 @@ spec:
         {{- end }}
       env:
         - { name: URL, value: 'http://{{ include "tocsin.name" . }}:9093{{ include "tocsin.path" . }}' }
-        - { name: ALERTMANAGERS_HOST, value: {{ quote $alertmanagers.host }} }
+        - { name: ALERTMANAGER_HOSTS, value: {{ join " " $hosts | quote }} }
+        {{- if eq .Values.mode "alertmanager" }}
+        - { name: NO_SCHEDULERS, value: 'true' }
+        {{- end }}
         - { name: ALERTMANAGER_URL, value: {{ printf "%s://%%s:%s%s" $alertmanagers.scheme $alertmanagers.port $alertmanagers.path | quote }} }
       volumeMounts:
         - { name: tmp, mountPath: /tmp }

@@ -9,10 +9,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { TestAlertmanager, HOUR, MINUTE, textOf } from '../../testing/test-alertmanager.ts';
 import { runReplayJob } from '../../replay/run-job.ts';
 import { FakeCluster } from '../../testing/fake-cluster.ts';
+import { MemoryStore } from '../../testing/memory-store.ts';
 import { schemaErrors } from '../../testing/json-schema.ts';
 import { watchersMax } from '../../api-v2/watch.ts';
 import { CellRows } from '../../cells/cell-rows.ts';
-import { cellChange } from '../../cells/table-source.ts';
+import type { CellParts } from '../../cells/parts.ts';
+import { placementChange, TABLE_STORE_TENANT } from '../../cells/table.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 interface ParameterDoc {
@@ -194,23 +196,32 @@ beforeAll(async () => {
 });
 afterAll(() => alertmanager.service.endWatches());
 
-/** Sends the requests to a replica of cell `a`. The cells `b` and `c` are in the table, but do not answer. */
+/** Sends the requests to a replica of cell `a`. Cell `b` is down, and has the default tenant. */
 async function inCell(requests: () => Promise<void>): Promise<void> {
   const store = new RuleTable();
-  const changes = ['b', 'c'].map((name) => cellChange(name, [`${name}:9095`]));
-  await store.write({ tenant: 'cells/', basedOn: 0, at: 0, by: '', changes });
-  const cell = {
+  const changes = [placementChange('', { cell: 'b', epoch: 1 })];
+  await store.write({ tenant: TABLE_STORE_TENANT, basedOn: 0, at: 0, by: '', changes });
+  const rows = new CellRows('a');
+  const database = Object.assign(new MemoryStore(), {
+    claim: () => Promise.resolve(),
+    loadTenant: () => Promise.resolve([]),
+  });
+  rows.beneath({ database, files: new MemoryStore() }, database);
+  const cell: CellParts = {
     name: 'a',
-    addresses: ['a:9095'],
-    initial: ['a'] as const,
+    address: () => 'a:9095',
     table: { store },
-    rows: new CellRows('a', 'a'),
+    leases: {
+      renew: (own) => Promise.resolve(own.map((lease) => ({ ...lease, ageMs: 0 }))),
+      remove: () => Promise.resolve(),
+    },
+    rows,
     dial: () => loopback([]),
-    resolve: () => Promise.resolve([]),
   };
   const usual = alertmanager;
   alertmanager = new TestAlertmanager({ turn, configuration: config, readDocument: readYaml, cell });
   await alertmanager.start();
+  await alertmanager.run(2_000);
   await requests().finally(() => (alertmanager = usual));
 }
 
@@ -384,9 +395,13 @@ describe('the OpenAPI document', () => {
     await inCell(async () => {
       await ask('GET', 'tocsin/cells/tenants/table');
       await ask('GET', 'tocsin/cells');
-      for (const wish of [{ to: 'b' }, { to: 'x' }, { undo: true }, {}])
-        await ask('POST', 'tocsin/cells/tenants/move', { body: JSON.stringify({ tenant: '', ...wish }) });
-      for (const name of ['a', 'c', 'x']) await ask('DELETE', `tocsin/cells/${name}`);
+      const statuses = [];
+      for (const to of ['a', 'b', 'x', null]) {
+        const body = JSON.stringify({ tenant: '', to });
+        statuses.push((await ask('POST', 'tocsin/cells/tenants/move', { body })).status);
+      }
+      expect(statuses).toEqual([200, 400, 404, 200]);
+      for (const name of ['a', 'b', 'x']) await ask('POST', `tocsin/cells/${name}/drain`);
     });
     const { text: sent } = await ask('GET', 'tocsin/notifications');
     const [notification] = (JSON.parse(sent) as { notifications: readonly { id: string }[] }).notifications;
@@ -447,7 +462,9 @@ describe('the OpenAPI document', () => {
               `${operationId}: ${parameter.name}`,
             ).toBe(true);
         }
-        expect(requestBody !== undefined, `${method} ${path}: a body`).toBe(method === 'post');
+        expect(requestBody !== undefined, `${method} ${path}: a body`).toBe(
+          method === 'post' && operationId !== 'postCellDrain',
+        );
       }
     }
     expect(seen.some(({ operation }) => operation === 'header Tocsin-Rejected-Alerts')).toBe(true);

@@ -1,7 +1,7 @@
 /** Several cells on one database: the table, and what each replica loads. */
 import { CellMethods } from '@tocsin/contracts';
-import { loopback, type StateKind } from '@tocsin/kernel';
-import { describe, expect, it } from 'vitest';
+import { AppError, loopback, type StateKind } from '@tocsin/kernel';
+import { describe, expect, it, vi } from 'vitest';
 import type { AlertmanagerProcess } from './world/alertmanager-process.ts';
 import { withoutRealWorld } from './world/real-world.ts';
 import { TestCells, withCells } from './world/test-cells.ts';
@@ -9,7 +9,7 @@ import { TestCells, withCells } from './world/test-cells.ts';
 const TENANTS = ['t1', 't2', 't3'];
 
 const heldBy = ({ running }: AlertmanagerProcess): readonly string[] =>
-  [...running.tenants.all()].filter(({ role }) => role === 'owner').map(({ tenant }) => tenant);
+  [...running.tenants.all()].filter(({ isHosted }) => isHosted).map(({ tenant }) => tenant);
 const held = (world: TestCells): readonly string[] =>
   world.universe.alertmanagers.map((each) => heldBy(each).join());
 const sizesOf = (world: TestCells): readonly number[] =>
@@ -44,12 +44,12 @@ describe('the table', () => {
       for (const replica of world.replicasOf('b')) replica.start();
       await world.run(20_000);
       for (const replica of world.replicasOf('a')) replica.start();
-      await world.run(30_000);
-      expect(held(world)).toEqual([',t2', ',t2', 't1,t3', 't1,t3']);
+      await world.run(40_000);
+      expect(world.universe.alertmanagers.map((each) => heldBy(each).length)).toEqual([2, 2, 2, 2]);
       expect(sizesOf(world)).toEqual([2, 2, 2, 2]);
     }));
 
-  it('gives a new tenant the cell with the fewest tenants, and tells senders', () =>
+  it('gives a new tenant the cell with the least load, and tells senders', () =>
     withCells(['t1', 't2'], async (world) => {
       const link = loopback(world.at(0).running.rpc);
       const ask = (knownRevision: number) =>
@@ -57,65 +57,81 @@ describe('the table', () => {
       const { revision } = await ask(0);
       expect(await ask(revision)).toMatchObject({ cell: 'a', isUnchanged: true, tenants: [] });
       world.files.set('t3', world.universe.configuration);
-      await world.settled(Promise.all(world.universe.alertmanagers.map(({ running }) => running.reload())));
+      await world.reload();
+      await world.run(2_000);
       expect(held(world)).toEqual([',t2', ',t2', 't1,t3', 't1,t3']);
-      expect((await ask(revision)).tenants).toContainEqual({ tenant: 't3', cell: 'b', version: 1 });
+      expect((await ask(revision)).tenants).toContainEqual({ tenant: 't3', cell: 'b' });
     }));
 
   it('places no new tenant in a dead cell', () =>
     withCells(['t1', 't2'], async (world) => {
       for (const replica of world.replicasOf('b')) replica.crash();
-      await world.run(61_000);
+      await world.run(21_000);
       world.files.set('t3', world.universe.configuration);
       await world.settled(world.at(0).running.reload());
-      expect(world.at(0).cells.table.tenants.get('t3')).toEqual({ cell: 'a', version: 1 });
+      expect(world.at(0).cells.table.tenants.get('t3')).toMatchObject({ cell: 'a', epoch: 1 });
     }));
 
-  it.each(['while the old replicas run', 'long after they have stopped'])(
-    'keeps the tenants of an installation without cells in the first cell if another starts %s',
-    (when) =>
-      withoutRealWorld(async () => {
-        const world = new TestCells(['t1']);
-        withoutPeers(world);
-        const old = world.replicasOf('a');
-        for (const replica of world.universe.alertmanagers)
-          replica.setUp = { ...replica.setUp, cell: { initial: ['a', 'b'] } };
-        for (const replica of old) {
-          replica.cell = undefined;
-          replica.start();
-        }
-        await world.run(20_000);
-        if (when.startsWith('long')) {
-          for (const tenant of ['', 't1']) await fire(world, old, tenant);
-          for (const replica of old) replica.crash();
-          await world.run(660_000);
-        }
-        for (const replica of world.replicasOf('b')) replica.start();
-        await world.run(30_000);
-        for (const replica of old) {
-          if (replica.state === 'up') replica.crash();
-          replica.cell = 'a';
-          replica.start();
-          await world.run(30_000);
-        }
+  it('keeps all tenants in a cluster whose replicas get their cell one by one, and then spreads them', () =>
+    withoutRealWorld(async () => {
+      const world = new TestCells(['t1']);
+      withoutPeers(world);
+      const old = world.replicasOf('a');
+      for (const replica of old) {
+        replica.cell = undefined;
+        replica.start();
+      }
+      await world.run(20_000);
+      for (const tenant of ['', 't1']) await fire(world, old, tenant);
+      for (const replica of world.replicasOf('b')) replica.start();
+      for (const replica of old) {
+        await world.run(40_000);
         expect(held(world)).toEqual([',t1', ',t1', '', '']);
-        expect(sizesOf(world)).toEqual([2, 2, 2, 2]);
-      }),
-  );
+        await world.settled(new Promise<void>((resolve) => replica.stop(resolve)));
+        replica.cell = 'a';
+        replica.start();
+      }
+      await world.run(120_000);
+      expect(world.universe.alertmanagers.map((each) => heldBy(each).length)).toEqual([1, 1, 1, 1]);
+      expect(sizesOf(world)).toEqual([2, 2, 2, 2]);
+      expect(
+        world.universe.alertmanagers.map(
+          ({ running }) => [...running.tenants.all()].find(({ isHosted }) => isHosted)?.alerts.size,
+        ),
+      ).toEqual([1, 1, 1, 1]);
+      expect(world.universe.sink.arrivals).toHaveLength(2);
+    }));
 
-  it('starts from the local copy without the database, and leaves a new tenant in the first cell', () =>
+  it('moves no tenant while the database renews leases, but accepts no rows', () =>
+    withCells(['t1'], async (world) => {
+      const { rows } = world.universe.database;
+      const refuse = (): Promise<never> => Promise.reject(new AppError('unavailable', 'it is busy'));
+      const spies = (['merge', 'collectGarbage'] as const).map((name) =>
+        vi.spyOn(rows, name).mockImplementation(refuse),
+      );
+      await fire(world, world.replicasOf('a'), '');
+      await world.settled(world.at(0).post('/api/v2/tocsin/cells/tenants/move', { tenant: 't1', to: 'a' }));
+      await world.run(60_000);
+      expect(held(world)).toEqual(['', '', 't1', 't1']);
+      for (const spy of spies) spy.mockRestore();
+      await world.run(30_000);
+      expect(world.at(0).cells.placementOf('t1')?.cell).toBe('a');
+    }));
+
+  it('starts from the local copy without the database, and places a new tenant when that is back', () =>
     withCells(['t1', 't2'], async (world) => {
       world.universe.database.mode = 'refuses';
       world.files.set('t3', world.universe.configuration);
       for (const replica of world.universe.alertmanagers) replica.crash();
       world.universe.start();
       await world.run(60_000);
-      const expected = [',t2,t3', ',t2,t3', 't1', 't1'];
-      expect(held(world)).toEqual(expected);
+      expect(held(world)).toEqual([',t2', ',t2', 't1', 't1']);
+      expect((await world.settled(world.at(0).post('/api/v2/alerts', [], 't3')))?.status).toBe(503);
+      await fire(world, world.replicasOf('b'), 't1');
+      expect(world.universe.sink.arrivals).toHaveLength(1);
       world.universe.database.mode = 'works';
-      await world.run(20_000);
-      expect(world.at(2).cells.table.tenants.get('t3')).toEqual({ cell: 'a', version: 1 });
-      expect(held(world)).toEqual(expected);
+      await world.run(30_000);
+      expect(held(world)).toEqual([',t2', ',t2', 't1,t3', 't1,t3']);
     }));
 });
 
@@ -138,8 +154,8 @@ describe('a replica', () => {
     (tenant) =>
       withCells(TENANTS, async (world) => {
         await fire(world, world.replicasOf('a'), tenant);
-        await world.settled(world.at(0).cells.changePlacement(tenant, 'test', () => ({ cell: 'b' })));
-        await world.run(150_000);
+        await world.answer(world.at(0).post('/api/v2/tocsin/cells/tenants/move', { tenant, to: 'b' }));
+        await world.run(70_000);
         const alertsOf = ({ running }: AlertmanagerProcess): number =>
           running.tenants.find(tenant)?.alerts.size ?? 0;
         expect(world.universe.alertmanagers.map(alertsOf)).toEqual([0, 0, 1, 1]);

@@ -1,6 +1,6 @@
 {{- /*
-A cell that Helm deletes would take the only replicas of its tenants with it. So an upgrade with fewer cells first
-removes them from the table. Tocsin refuses that while a cell has tenants, and Helm then changes nothing.
+The tenants of a deleted cell would only fail over when its lease has expired. So an upgrade with fewer cells first
+drains them. The containers run at the same time, so that tenants do not move to a cell that is deleted, too.
 */ -}}
 {{- $removed := list }}
 {{- $kept := include "tocsin.cells" . | fromYamlArray | len }}
@@ -13,7 +13,7 @@ removes them from the table. Tocsin refuses that while a cell has tenants, and H
 apiVersion: v1
 kind: Pod
 metadata:
-  name: {{ include "tocsin.name" . }}-remove-cells
+  name: {{ include "tocsin.name" . }}-drain-cells
   # The network policies admit this component to the one address.
   labels: {{- include "tocsin.objectLabels" (list . (dict "app.kubernetes.io/component" "test")) | nindent 4 }}
   annotations:
@@ -35,9 +35,11 @@ spec:
       args:
         - tocsin
         - cell
-        - remove
+        - drain
         - {{ . }}
         - --if-exists
+        # This is long enough that the --timeout of Helm decides.
+        - --deadline=2h
         - --url=http://{{ include "tocsin.name" $ }}:9093{{ include "tocsin.path" $ }}
       {{- if $.Values.test.tokenSecret }}
         - --token-file=/etc/tocsin/login/token
