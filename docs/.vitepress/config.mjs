@@ -25,7 +25,7 @@ const home = {
     actions: [
       { text: 'Get started', link: addressOf('README.md') },
       { text: 'Install and operate', link: addressOf('docs/operations'), theme: 'alt' },
-      { text: 'See the console', link: addressOf('docs/reference/console.md'), theme: 'alt' },
+      { text: 'See the console', link: addressOf('docs/guides/console.md'), theme: 'alt' },
     ],
   },
   features: points.map(({ title, details }) => ({

@@ -10,7 +10,6 @@ export const root = fileURLToPath(new URL('../../', import.meta.url));
 export const read = (path) => readFileSync(root + path, 'utf8');
 
 export const HOME = 'docs/README.md';
-const TUTORIAL = 'docs/tutorial.md';
 /** Pages outside `docs/`, with their names on the site. */
 export const OUTSIDE = {
   'README.md': 'getting-started.md',
@@ -20,6 +19,7 @@ export const OUTSIDE = {
 };
 /** The folders in the top bar, in the order in which people need them. All others are in the menu "Project". */
 const TOP_BAR = {
+  'docs/guides': 'Guides',
   'docs/operations': 'Operations',
   'docs/runbooks': 'Runbooks',
   'docs/reference': 'Reference',
@@ -111,12 +111,8 @@ export function navigation() {
   const folders = [...new Set(pages.map(posix.dirname))].filter((folder) => folder.startsWith('docs/'));
   const entryOf = (folder) => ({ text: nameOfFolder(folder), link: addressOf(folder) });
   const start = itemOf('README.md');
-  const tutorial = itemOf(TUTORIAL);
   const inTopBar = Object.keys(TOP_BAR).filter((folder) => folders.includes(folder));
   const project = [
-    ...pagesIn('docs')
-      .filter((page) => page !== HOME && page !== TUTORIAL)
-      .map(itemOf),
     ...folders.filter((folder) => !inTopBar.includes(folder)).map(entryOf),
     ...pagesIn('.')
       .filter((page) => page !== 'README.md')
@@ -129,7 +125,7 @@ export function navigation() {
       { text: 'Project', items: project },
     ],
     sidebar: {
-      '/': [{ items: [start, tutorial, ...inTopBar.map(entryOf)] }, { text: 'Project', items: project }],
+      '/': [{ items: [start, ...inTopBar.map(entryOf)] }, { text: 'Project', items: project }],
       ...Object.fromEntries(folders.map((folder) => [`/${nameOf(folder)}/`, sidebarOf(folder)])),
     },
   };

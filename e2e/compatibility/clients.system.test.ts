@@ -2,7 +2,7 @@
  * Goal: the tools that people already use change rules and routing at the one address of the console service, every
  * replica has a change when the tool is done, and all of it keeps working without the database.
  * Method: the real Grafana provider runs `examples/terraform`. For mimirtool, cortextool, Alloy and Grafana, the test
- * sends the requests that docs/spec/clients.md describes.
+ * sends the requests that conformance/spec/clients.md describes.
  */
 import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -13,7 +13,7 @@ it('the commands of the tutorial do what it says', async (context) => {
   const stage = stageOfTest(context);
   const offset = await freeOffset();
   const ports = Object.fromEntries([3_000, 9_081].map((port) => [`:${port}`, `:${port + offset}`]));
-  const blocks = blocksOf(join(ROOT, 'docs/tutorial.md')).map(({ text }) => replaced(text, ports));
+  const blocks = blocksOf(join(ROOT, 'docs/guides/tutorial.md')).map(({ text }) => replaced(text, ports));
   const next = (): string => blocks.shift() ?? 'echo The page has no more commands';
   expect(next()).toBe('npm ci && npm start\n');
   symlinkSync(join(ROOT, 'dist'), join(stage.dir, 'dist'));

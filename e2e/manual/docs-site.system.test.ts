@@ -65,8 +65,8 @@ describe('the built site', () => {
   });
 
   it('links to the code host for files that are not pages', () => {
-    expect(htmlOf('architecture.html')).toContain(`href="${SOURCE_URL}/libs/alerting/src/route.ts"`);
-    expect(htmlOf('architecture.html')).toContain(`href="${BASE}contributing.html"`);
+    expect(htmlOf('design/')).toContain(`href="${SOURCE_URL}/libs/alerting/src/route.ts"`);
+    expect(htmlOf('design/')).toContain(`href="${BASE}contributing.html"`);
   });
 
   it('takes "Getting started" from the README', () => {
@@ -75,11 +75,10 @@ describe('the built site', () => {
     );
   });
 
-  it('shows Go templates and placeholders as they were written', () => {
+  it('shows Go templates as they were written', () => {
     expect(htmlOf('reference/integrations/slack.html')).toContain(
       '{{ template &quot;slack.default.title&quot; . }}',
     );
-    expect(htmlOf('spec/integrations.html')).toContain('Grafana v&lt;version&gt;&quot;');
   });
 });
 
@@ -142,7 +141,7 @@ describe.skipIf(!has('chromium'))('the site in a browser', () => {
   });
 
   it('opens a page by the name of its file, as the links of alerts do', async () => {
-    await page.goto(`${home}reference/dead-letters.md/`, { waitUntil: 'commit' });
+    await page.goto(`${home}guides/dead-letters.md/`, { waitUntil: 'commit' });
     await page.waitForSelector('h1:has-text("Dead letters")');
   });
 

@@ -203,7 +203,7 @@ const PROVIDERS: Readonly<Record<string, Dialect>> = {
 };
 
 it.each(Object.entries(PROVIDERS))('signs in at %s with the documented settings', async (name, dialect) => {
-  const page = readFileSync(new URL('../../docs/reference/access.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../docs/guides/access.md', import.meta.url), 'utf8');
   const cells = page
     .split('\n')
     .find((line) => line.startsWith(`| ${name} `))

@@ -1,4 +1,4 @@
-/** Where Tocsin has another verdict than Alertmanager, and why. `docs/reference/connections.md` lists the same. */
+/** Where Tocsin has another verdict than Alertmanager, and why. `docs/guides/connections.md` lists the same. */
 import type { Client, Verdict } from './odd-server.ts';
 
 interface Difference {

@@ -1,4 +1,4 @@
-# One of each resource that Tocsin supports. See docs/reference/clients.md.
+# One of each resource that Tocsin supports. See docs/guides/clients.md.
 terraform {
   required_providers {
     grafana = { source = "grafana/grafana" }

@@ -45,7 +45,7 @@ export function uncovered(sets: readonly ConformanceSet[], dir: string = conform
     );
   };
   return readdirSync(dir, { withFileTypes: true })
-    .filter((area) => area.isDirectory())
+    .filter((area) => area.isDirectory() && area.name !== 'spec')
     .flatMap((area) => readdirSync(join(dir, area.name)).map((name) => `${area.name}/${name}`))
     .filter((path) => !isCovered(path))
     .sort();

@@ -37,12 +37,12 @@ function indexPage(all: readonly IntegrationDescription[]): string {
   return [
     '# Integrations',
     '',
-    'Add an integration to a receiver as a list named `NAME_configs`, as in Alertmanager. All integrations have the setting `send_resolved`, and those that use HTTP also `http_config`. The tests [check the requests](../clients.md#what-is-tested), but send nothing to the real services.',
+    'Add an integration to a receiver as a list named `NAME_configs`, as in Alertmanager. All integrations have the setting `send_resolved`, and those that use HTTP also `http_config`. The tests [check the requests](../../guides/clients.md#what-is-tested), but send nothing to the real services.',
     '',
     ...table(all.filter(({ type }) => !type.startsWith(GRAFANA))),
     "## Grafana's contact points",
     '',
-    "Use these types in `grafana_managed_receiver_configs` and in [provisioning files](../provisioning.md). Their texts use Grafana's data and templates.",
+    "Use these types in `grafana_managed_receiver_configs` and in [provisioning files](../../guides/provisioning.md). Their texts use Grafana's data and templates.",
     '',
     ...table(all.filter(({ type }) => type.startsWith(GRAFANA))),
     '`GET /api/v2/tocsin/integrations` returns this information as JSON.',
@@ -75,13 +75,13 @@ function page(one: IntegrationDescription): string {
     ...(one.takesDigests
       ? [
           '',
-          'After an outage, waiting notifications may be combined into a [digest](../delivery.md#a-digest-after-an-outage).',
+          'After an outage, waiting notifications may be combined into a [digest](../../guides/delivery.md#a-digest-after-an-outage).',
         ]
       : []),
     ...(one.keepsIncident
       ? [
           '',
-          'The incident is also resolved if its alerts were [silenced or inhibited meanwhile](../delivery.md#the-end-of-silenced-alerts).',
+          'The incident is also resolved if its alerts were [silenced or inhibited meanwhile](../../guides/delivery.md#the-end-of-silenced-alerts).',
         ]
       : []),
     '',

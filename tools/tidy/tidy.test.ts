@@ -209,17 +209,17 @@ describe('the rules find what is planted', () => {
   it('links: files, folders and anchors', () => {
     const text =
       '# A b-c!\n[ok](../README.md) [ok](#a-b-c) [ok](https://x.y/z) [ok](../libs/model) `[code](nowhere)`\n[bad](none.md) [bad](#none) [bad](../../out.md)';
-    const found = linkFindings(plant({ 'docs/a.md': text, 'README.md': '' }));
+    const found = linkFindings(plant({ 'notes/a.md': text, 'README.md': '' }));
     expect(found.map(({ where, what }) => `${where} ${what}`)).toEqual([
-      'docs/a.md:3 none.md leads nowhere',
-      'docs/a.md:3 #none: no heading makes #none',
-      'docs/a.md:3 ../../out.md leads out of the repository',
+      'notes/a.md:3 none.md leads nowhere',
+      'notes/a.md:3 #none: no heading makes #none',
+      'notes/a.md:3 ../../out.md leads out of the repository',
     ]);
   });
 
   it('citations: a missing page and a missing section', () => {
     // Put together, so that this file cites nothing itself.
-    const pages = ['docs', 'spec'].join('/');
+    const pages = ['conformance', 'spec'].join('/');
     const text = `// ${pages}/gossip.md 2.1, ${pages}/gossip.md\n// 2.9 and ${pages}/chat.md 1`;
     const found = citationFindings(
       plant({ 'libs/model/src/a.ts': text, [`${pages}/gossip.md`]: '## 2. Members\n### 2.1 Names\n' }),

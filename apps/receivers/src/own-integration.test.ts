@@ -1,4 +1,4 @@
-/** Tests the example in docs/reference/own-integrations.md with a real receivers replica. */
+/** Tests the example in docs/guides/own-integrations.md with a real receivers replica. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';

@@ -2,7 +2,7 @@
  * @module alerting/alert-set
  *
  * Turns a posted alert into a complete one, and merges it with the stored alert that has the same labels
- * (docs/spec/alertmanager.md 3.1 and 3.3). The alert store only keeps the results.
+ * (conformance/spec/alertmanager.md 3.1 and 3.3). The alert store only keeps the results.
  */
 import { AppError, type WallMs } from '@tocsin/kernel';
 import {

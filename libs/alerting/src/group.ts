@@ -1,7 +1,7 @@
 /**
  * @module alerting/group
  *
- * The rules of an alert group (docs/spec/alertmanager.md 4.3): when it flushes, which alerts a flush contains,
+ * The rules of an alert group (conformance/spec/alertmanager.md 4.3): when it flushes, which alerts a flush contains,
  * and which ones the group may forget afterwards. The service runs the timers and the pipeline.
  */
 import type { WallMs } from '@tocsin/kernel';

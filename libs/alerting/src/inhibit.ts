@@ -1,7 +1,7 @@
 /**
  * @module alerting/inhibit
  *
- * Decides which alerts are muted because another alert is firing (docs/spec/alertmanager.md 5.1). Alertmanager
+ * Decides which alerts are muted because another alert is firing (conformance/spec/alertmanager.md 5.1). Alertmanager
  * since 0.30 keeps only the source with the latest end for each combination of equal labels. We keep all of
  * them: when one source resolves early, another one that still fires keeps inhibiting.
  *

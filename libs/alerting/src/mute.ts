@@ -1,7 +1,7 @@
 /**
  * @module alerting/mute
  *
- * Active and mute time intervals of a route (docs/spec/alertmanager.md 6.1, stages 3 and 4). Muting only
+ * Active and mute time intervals of a route (conformance/spec/alertmanager.md 6.1, stages 3 and 4). Muting only
  * removes alerts from the current flush. It happens before deduplication, so the notification log does not
  * change.
  */

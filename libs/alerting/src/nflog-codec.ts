@@ -2,7 +2,7 @@
  * @module alerting/nflog-codec
  *
  * Reads and writes notification log entries in the format of Alertmanager (`nflogpb.MeshEntry`,
- * docs/spec/gossip.md 4.1). A decoded entry keeps its original bytes, so that fields of newer peers are still
+ * conformance/spec/gossip.md 4.1). A decoded entry keeps its original bytes, so that fields of newer peers are still
  * there when it is passed on.
  */
 import { AppError } from '@tocsin/kernel';

@@ -2,7 +2,7 @@
  * @module alerting/nflog
  *
  * The notification log: what was last sent to each receiver about each group, by any replica. Deduplication is
- * based on it. It is gossiped and survives restarts (docs/spec/gossip.md 4.2).
+ * based on it. It is gossiped and survives restarts (conformance/spec/gossip.md 4.2).
  *
  * - The newer of two entries with the same key wins. An entry with an equal time never replaces the stored one.
  * - Merging an entry twice changes nothing, and apart from equal times the order of merging does not matter.

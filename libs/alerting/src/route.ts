@@ -1,7 +1,7 @@
 /**
  * @module alerting/route
  *
- * Finds the routes of an alert and its group in each of them (docs/spec/alertmanager.md 4.1, 4.2). Foreign peers
+ * Finds the routes of an alert and its group in each of them (conformance/spec/alertmanager.md 4.1, 4.2). Foreign peers
  * compute the same route keys and group keys for the notification log, so every byte of them matters.
  */
 import { ROUTE_LABELS } from '@tocsin/evaluation';

@@ -1,7 +1,7 @@
 /**
  * @module alerting/silence-change
  *
- * Applies a request of a user to the silences (docs/spec/alertmanager.md 5.3). The silence is updated in place if
+ * Applies a request of a user to the silences (conformance/spec/alertmanager.md 5.3). The silence is updated in place if
  * that does not change the past. Otherwise a new silence is created and the old one ends.
  *
  * The functions are pure: they return the new versions, which the caller stores, broadcasts and saves. The error

@@ -1,7 +1,7 @@
 /**
  * @module alerting/silence-codec
  *
- * Reads and writes silences in the format of Alertmanager (`silencepb.MeshSilence`, docs/spec/gossip.md 5). The
+ * Reads and writes silences in the format of Alertmanager (`silencepb.MeshSilence`, conformance/spec/gossip.md 5). The
  * first matcher set is written a second time in the old format, so that peers before 0.32 understand at least that
  * one.
  */

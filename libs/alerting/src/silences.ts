@@ -1,7 +1,7 @@
 /**
  * @module alerting/silences
  *
- * Holds the silences of a tenant and decides which of them mute an alert (docs/spec/alertmanager.md 5.4).
+ * Holds the silences of a tenant and decides which of them mute an alert (conformance/spec/alertmanager.md 5.4).
  *
  * Matching every silence against every alert would be too slow. So an index finds the few silences that can match,
  * and the matches of each alert are cached. A counter (`#version`) grows with every silence that gets new

@@ -24,7 +24,7 @@ export interface GossipConfig {
   readonly bindAddresses: readonly HostPort[];
   /**
    * Literal `ip:port` at which peers reach this replica. '' if the operator set none: then the transport
-   * chooses one (docs/spec/gossip.md 3.2) and fills it in, with the real port, before the core starts.
+   * chooses one (conformance/spec/gossip.md 3.2) and fills it in, with the real port, before the core starts.
    */
   readonly advertiseAddress: HostPort;
   /** `host:port` if the operator set a host name, which is then looked up regularly. Otherwise ''. */

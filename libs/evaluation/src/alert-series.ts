@@ -1,5 +1,5 @@
 /**
- * The series with which Prometheus makes its alerts available to queries (docs/spec/rules.md 4.8): `ALERTS` is 1 while
+ * The series with which Prometheus makes its alerts available to queries (conformance/spec/rules.md 4.8): `ALERTS` is 1 while
  * an alert is pending or firing, and `ALERTS_FOR_STATE` is the time since when.
  */
 import { LabelSet } from '@tocsin/model';

@@ -2,7 +2,7 @@
  * @module evaluation/evaluation-order
  *
  * Decides which rules of a group may be evaluated at the same time. A rule must see the new values of recording
- * rules before it in the group, and the previous values of those after it (docs/spec/rules.md 2.8). The order of
+ * rules before it in the group, and the previous values of those after it (conformance/spec/rules.md 2.8). The order of
  * all other rules does not matter.
  *
  * Expressions are not parsed for this. Any word that is the name of a recorded metric counts as a use of it.

@@ -1,7 +1,7 @@
 /**
  * @module evaluation/expand
  *
- * Turns the samples of a query into active alerts (docs/spec/rules.md 3.10). The labels are those of the sample
+ * Turns the samples of a query into active alerts (conformance/spec/rules.md 3.10). The labels are those of the sample
  * without `__name__`, then those of the rule, then `alertname`. The labels and annotations of a rule are
  * templates, and an empty label is deleted.
  *

@@ -1,7 +1,7 @@
 /**
  * @module evaluation/prometheus-state
  *
- * The state machine of alerting rules in Prometheus (docs/spec/rules.md 4.8). It is a pure function of the
+ * The state machine of alerting rules in Prometheus (conformance/spec/rules.md 4.8). It is a pure function of the
  * previous instances, the alerts that are active now, and the evaluation time.
  *
  *            seen                 seen, `for` over            gone

@@ -1,7 +1,7 @@
 /**
  * @module evaluation/rule-file
  *
- * Reads rule files of Prometheus, Mimir, vmalert and Thanos (docs/spec/rules.md 1.5). It reports all errors at
+ * Reads rule files of Prometheus, Mimir, vmalert and Thanos (conformance/spec/rules.md 1.5). It reports all errors at
  * once, so that an author can fix them in one go.
  *
  * Fields that only one of these programs has are supported. If such a field has no effect here, there is a warning.

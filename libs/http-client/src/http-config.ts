@@ -1,5 +1,5 @@
 /**
- * Reads `http_config` (docs/spec/integrations.md 3), which says how to send HTTP requests. http-sender.ts applies it.
+ * Reads `http_config` (conformance/spec/integrations.md 3), which says how to send HTTP requests. http-sender.ts applies it.
  */
 import { AppError } from '@tocsin/kernel';
 import type { JsonSettings } from '@tocsin/settings';

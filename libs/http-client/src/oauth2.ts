@@ -1,5 +1,5 @@
 /**
- * Fetches OAuth 2.0 tokens with client credentials (docs/spec/integrations.md 3) and caches them until
+ * Fetches OAuth 2.0 tokens with client credentials (conformance/spec/integrations.md 3) and caches them until
  * shortly before they expire. The secret is sent in the Authorization header first. If the server rejects
  * that, it is sent in the form, also in later requests.
  */

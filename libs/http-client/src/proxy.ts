@@ -1,5 +1,5 @@
 /**
- * Chooses the proxy for a request (docs/spec/integrations.md 3). With `proxy_url` alone, all requests use it.
+ * Chooses the proxy for a request (conformance/spec/integrations.md 3). With `proxy_url` alone, all requests use it.
  * With `no_proxy` or a proxy from the environment, some targets can be excluded, and localhost always is.
  */
 import { AppError, commaSeparated } from '@tocsin/kernel';

@@ -1,5 +1,5 @@
 /**
- * Reads `tls_config` (docs/spec/integrations.md 3). Files are read for each request, so that renewed
+ * Reads `tls_config` (conformance/spec/integrations.md 3). Files are read for each request, so that renewed
  * certificates work without a reload.
  */
 import { AppError, tlsVersions, type HttpTls, type TlsVersion } from '@tocsin/kernel';

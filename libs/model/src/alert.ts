@@ -20,7 +20,7 @@ export interface Alert {
   readonly traceparent: string;
 }
 
-/** True if the end is not after `now` (docs/spec/alertmanager.md 3.3). */
+/** True if the end is not after `now` (conformance/spec/alertmanager.md 3.3). */
 export const isResolvedAt = (alert: Pick<Alert, 'endsAt'>, now: WallMs): boolean =>
   compareInstants(alert.endsAt, instantOf(now)) <= 0;
 

@@ -1,6 +1,6 @@
 /**
  * Quotes a string like Go's strconv.Quote. Foreign peers use it in group keys, so every byte must be the same
- * (docs/spec/gossip.md 4.4). Printable Unicode characters (letters, marks, numbers, punctuation, symbols and the
+ * (conformance/spec/gossip.md 4.4). Printable Unicode characters (letters, marks, numbers, punctuation, symbols and the
  * ASCII space) are kept, all others are escaped.
  */
 export function goQuote(text: string): string {

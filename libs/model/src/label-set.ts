@@ -186,7 +186,7 @@ export class LabelSet {
 
   /**
    * Formats labels as `{a="b", c="d"}` with values quoted like in Go. This is the second half of a group key
-   * (docs/spec/gossip.md 4.4).
+   * (conformance/spec/gossip.md 4.4).
    */
   toString(): string {
     const { names, values } = this;

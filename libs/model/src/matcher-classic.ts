@@ -1,4 +1,4 @@
-/** Parses matchers with the grammar of old Alertmanagers (docs/spec/alertmanager.md 2.3). */
+/** Parses matchers with the grammar of old Alertmanagers (conformance/spec/alertmanager.md 2.3). */
 import { AppError } from '@tocsin/kernel';
 import { isWellFormed } from '@tocsin/wire';
 import { trimSpace } from './go-text.ts';

@@ -1,7 +1,7 @@
 /**
  * @module model/matcher-parse
  *
- * Parses matchers in two forms and three modes (docs/spec/alertmanager.md 2): a list as in the configuration,
+ * Parses matchers in two forms and three modes (conformance/spec/alertmanager.md 2): a list as in the configuration,
  * which may have braces, or a single matcher as in API filters and on the command line.
  *
  * The fallback mode uses both grammars and warns when the results differ. In that case the classic one wins, so

@@ -1,5 +1,5 @@
 /**
- * Parses matchers with the new grammar, which allows any text in names (docs/spec/alertmanager.md 2.2). As in
+ * Parses matchers with the new grammar, which allows any text in names (conformance/spec/alertmanager.md 2.2). As in
  * amtool, columns in error texts count code points from 0.
  */
 import { AppError, orAppError } from '@tocsin/kernel';

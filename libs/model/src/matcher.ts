@@ -1,6 +1,6 @@
 /**
  * Matchers for label values. Their canonical text and order are part of route keys, which replicas share with
- * foreign peers. So both must match Alertmanager exactly (docs/spec/alertmanager.md 2.4).
+ * foreign peers. So both must match Alertmanager exactly (conformance/spec/alertmanager.md 2.4).
  */
 import { compareUtf8 } from '@tocsin/wire';
 import { goQuote } from './go-quote.ts';

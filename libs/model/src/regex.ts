@@ -1,7 +1,7 @@
 /**
  * @module model/regex
  *
- * Regular expressions of users, with the syntax and meaning of RE2 (docs/spec/alertmanager.md 2.5). Matching
+ * Regular expressions of users, with the syntax and meaning of RE2 (conformance/spec/alertmanager.md 2.5). Matching
  * always takes linear time. JavaScript's RegExp must not be used: patterns come from configurations, silences and
  * unauthenticated API requests, and with a backtracking engine any of them could block the process.
  *

@@ -1,4 +1,4 @@
-/** Parses and formats the fields of time intervals in a configuration (docs/spec/alertmanager.md 1.7). */
+/** Parses and formats the fields of time intervals in a configuration (conformance/spec/alertmanager.md 1.7). */
 import { AppError } from '@tocsin/kernel';
 import type { IntegerRange } from './time-interval.ts';
 

@@ -1,7 +1,7 @@
 /**
  * @module model/time-interval
  *
- * Time intervals, during which routes are muted or active (docs/spec/alertmanager.md 1.7). An interval is a named
+ * Time intervals, during which routes are muted or active (conformance/spec/alertmanager.md 1.7). An interval is a named
  * list of specifications, and contains an instant if one of them does. In a specification all given fields must
  * match. A field matches if one of its ranges does.
  *

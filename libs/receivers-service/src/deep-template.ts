@@ -1,6 +1,6 @@
 /**
  * A structured value whose strings are templates, such as the `payload` of a webhook
- * (docs/spec/integrations.md 1.6).
+ * (conformance/spec/integrations.md 1.6).
  *
  * Alertmanager reads every rendered string as YAML, so that a template can produce a number or a list. With the
  * data of an alert this goes wrong: `db-1: disk full` becomes a map. Therefore only constant strings, which the

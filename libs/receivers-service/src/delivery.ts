@@ -1,6 +1,6 @@
 /**
  * Decides from an answer, or from its absence, whether a notification was delivered
- * (docs/spec/integrations.md 7).
+ * (conformance/spec/integrations.md 7).
  */
 import type { FailureReason } from '@tocsin/contracts';
 import { isSuccess, isTemporary, statusError, type HttpAnswer } from '@tocsin/http-client';

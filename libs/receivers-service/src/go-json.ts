@@ -1,5 +1,5 @@
 /**
- * Writes JSON exactly like Go's encoding/json, because receivers may compare bytes (docs/spec/integrations.md
+ * Writes JSON exactly like Go's encoding/json, because receivers may compare bytes (conformance/spec/integrations.md
  * 1.3).
  */
 import { AppError } from '@tocsin/kernel';

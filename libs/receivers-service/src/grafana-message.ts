@@ -1,4 +1,4 @@
-/** Common parts of the messages of Grafana's contact points (docs/spec/integrations.md 6). */
+/** Common parts of the messages of Grafana's contact points (conformance/spec/integrations.md 6). */
 import { grafanaNotificationOf, type GrafanaNotificationData } from '@tocsin/templating';
 import type { Message } from './define-integration.ts';
 import { templateDataOf } from './notification.ts';

@@ -1,4 +1,4 @@
-/** A notification as message bodies and templates see it (docs/spec/templates.md 3.1). */
+/** A notification as message bodies and templates see it (conformance/spec/templates.md 3.1). */
 import type { Label, NotifiedAlert, NotifyRequest, Timestamp } from '@tocsin/contracts';
 import { forEachInSlices, type Timers } from '@tocsin/kernel';
 import { GRAFANA_URL_ANNOTATION, LabelSet, zeroInstant, type Instant } from '@tocsin/model';

@@ -1,5 +1,5 @@
 /**
- * Truncates texts to the limits of receivers in the same way as Alertmanager (docs/spec/integrations.md 1.4).
+ * Truncates texts to the limits of receivers in the same way as Alertmanager (conformance/spec/integrations.md 1.4).
  */
 import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 

@@ -1,6 +1,6 @@
 /**
  * Decides whether a text is a YAML 1.1 value as Go's yaml.v2 understands it, for constant texts in payloads
- * (docs/spec/integrations.md 1.6). A port parses the document; this module interprets the scalars.
+ * (conformance/spec/integrations.md 1.6). A port parses the document; this module interprets the scalars.
  */
 import { orUndefined } from '@tocsin/kernel';
 import type { DocNode, ReadDocument } from '@tocsin/settings';

@@ -1,6 +1,6 @@
 /**
  * Metric names are public API. If a metric means the same as in Prometheus, it has the same name, so that
- * dashboards keep working (docs/spec/rules.md 8.2).
+ * dashboards keep working (conformance/spec/rules.md 8.2).
  */
 
 /** The label `rule_group` has the format `file;group`. */
@@ -92,7 +92,7 @@ export const ruleMetrics = {
   },
 } as const;
 
-/** Metrics about Grafana rules, with Grafana's names, types and buckets (docs/spec/rules.md 8.1). */
+/** Metrics about Grafana rules, with Grafana's names, types and buckets (conformance/spec/rules.md 8.1). */
 export const tickMetrics = {
   alerts: {
     name: 'grafana_alerting_alerts',
@@ -235,7 +235,7 @@ export const notifierMetrics = {
   },
 } as const;
 
-/** Named like in Grafana where it has the same metric (docs/spec/rules.md 8.1). */
+/** Named like in Grafana where it has the same metric (conformance/spec/rules.md 8.1). */
 export const historyMetrics = {
   transitions: {
     name: 'grafana_alerting_state_history_transitions_total',

@@ -1,7 +1,7 @@
 /**
  * @module scheduler-service/rules-json
  *
- * Formats rules and alerts like the Prometheus API (docs/spec/rules.md 7.1). The text is generated in slices,
+ * Formats rules and alerts like the Prometheus API (conformance/spec/rules.md 7.1). The text is generated in slices,
  * so that an answer with a hundred thousand alerts does not delay evaluations. Label sets provide their
  * labels as finished JSON in the right order.
  */

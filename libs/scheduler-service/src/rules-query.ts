@@ -1,7 +1,7 @@
 /**
  * @module scheduler-service/rules-query
  *
- * Selects the groups and rules that `GET /api/v1/rules` returns: filters and pages (docs/spec/rules.md 7.1).
+ * Selects the groups and rules that `GET /api/v1/rules` returns: filters and pages (conformance/spec/rules.md 7.1).
  * The error messages are copied from Prometheus, because tools match on them.
  */
 import { parseMatchers } from '@tocsin/evaluation';

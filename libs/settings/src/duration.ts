@@ -2,7 +2,7 @@
  * Parses and formats durations, which are milliseconds here. There are two notations:
  *
  * - Configuration files of Prometheus and Alertmanager use `1w2d3h4m5s6ms`, with whole numbers and the largest
- *   unit first (docs/spec/alertmanager.md 1.2).
+ *   unit first (conformance/spec/alertmanager.md 1.2).
  * - Flags use the notation of Go: `1h30m`, `1.5s` or `200us`, without units above the hour.
  */
 import { AppError, orUndefined } from '@tocsin/kernel';

@@ -5,7 +5,7 @@
  *  - FNV-1a (offset 14695981039346656037, prime 1099511628211) is the fingerprint in the API.
  *  - XXH64 with seed 0 is the hash in the notification log.
  *
- * Both hash the same bytes: `name 0xFF value 0xFF` for each label, sorted by their bytes (docs/spec/gossip.md
+ * Both hash the same bytes: `name 0xFF value 0xFF` for each label, sorted by their bytes (conformance/spec/gossip.md
  * 4.3). The conformance data contains examples.
  */
 

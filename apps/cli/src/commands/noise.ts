@@ -15,7 +15,7 @@ export const noise: Command = {
   details: [
     'The messages are replayed with FILE, or else with the configuration that runs at --url.',
     'Without another source, the alerts come from the history at --url.',
-    'Nothing is sent or changed. docs/reference/noise.md explains the report.',
+    'Nothing is sent or changed. docs/guides/noise.md explains the report.',
   ],
   flags: {
     ...sourceFlags,

@@ -474,7 +474,7 @@ describe('tocsin replay', () => {
   });
 
   it('fails in the documented workflow for late pages and rare heartbeats', async () => {
-    const page = readFileSync(new URL('../../../../docs/reference/replay.md', import.meta.url), 'utf8');
+    const page = readFileSync(new URL('../../../../docs/guides/replay.md', import.meta.url), 'utf8');
     const flags = / {4}--time-zone \S+\s+([^>]*) > report\.md/.exec(page)?.[1]?.split(/\s+/) ?? [
       '--not-found',
     ];

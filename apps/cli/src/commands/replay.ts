@@ -17,7 +17,7 @@ export const replay: Command = {
   summary: 'shows who would have been notified of past alerts with a changed configuration',
   details: [
     'Without another source, the alerts come from the history at --url.',
-    'Nothing is sent. docs/reference/replay.md explains the report.',
+    'Nothing is sent. docs/guides/replay.md explains the report.',
     'The exit code is 0 without differences, 3 with differences, and 1 if there are no alerts to replay.',
   ],
   flags: {

@@ -1,5 +1,5 @@
 /**
- * Reads `grafana_managed_receiver_configs` (docs/spec/integrations.md 2.2), the integrations of a contact point of
+ * Reads `grafana_managed_receiver_configs` (conformance/spec/integrations.md 2.2), the integrations of a contact point of
  * Grafana. An entry with a version like `v0mimir1` has the settings of Alertmanager instead of those of Grafana.
  */
 import { fieldAt, HARMLESS_FIELDS } from '@tocsin/evaluation';

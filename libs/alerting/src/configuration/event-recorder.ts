@@ -1,4 +1,4 @@
-/** Reads `event_recorder` (docs/spec/alertmanager.md 1.11). */
+/** Reads `event_recorder` (conformance/spec/alertmanager.md 1.11). */
 import { AppError } from '@tocsin/kernel';
 import { goQuote } from '@tocsin/model';
 import type { Field } from '@tocsin/settings';

@@ -1,5 +1,5 @@
 /**
- * Reads the `global` section, which has defaults for all integrations (docs/spec/alertmanager.md 1.4). All of it
+ * Reads the `global` section, which has defaults for all integrations (conformance/spec/alertmanager.md 1.4). All of it
  * is checked, even settings that no integration uses.
  */
 import { formatDuration } from '@tocsin/settings';

@@ -1,5 +1,5 @@
 /**
- * Reads `http_config`, the HTTP settings of an integration (docs/spec/alertmanager.md 1.8). Every integration
+ * Reads `http_config`, the HTTP settings of an integration (conformance/spec/alertmanager.md 1.8). Every integration
  * except e-mail has one. The global one applies to those that do not set it.
  */
 import { AppError } from '@tocsin/kernel';

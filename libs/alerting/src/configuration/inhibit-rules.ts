@@ -1,4 +1,4 @@
-/** Reads `inhibit_rules` (docs/spec/alertmanager.md 1.6). */
+/** Reads `inhibit_rules` (conformance/spec/alertmanager.md 1.6). */
 import { goQuote, isValidLabelName } from '@tocsin/model';
 import type { Field } from '@tocsin/settings';
 import type { InhibitRule } from '../configuration.ts';

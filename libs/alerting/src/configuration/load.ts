@@ -2,7 +2,7 @@
  * @module alerting/configuration/load
  *
  * Turns a parsed file into the configuration that all other code uses. It reads every section, checks every
- * reference and reports all errors at once. The rules are in docs/spec/alertmanager.md 1. Where Alertmanager has
+ * reference and reports all errors at once. The rules are in conformance/spec/alertmanager.md 1. Where Alertmanager has
  * a text for an error, that text is used.
  *
  * Nothing is read from disk here. Templates and secret files are only named, and read where they are used.

@@ -71,7 +71,7 @@ function readMap(field: Field | undefined): readonly MapEntry[] {
 
 /**
  * In `match_re` the anchors are part of the value, which is anchored again when it is compiled. Foreign peers do
- * the same, and the route keys that they share with us contain it (docs/spec/alertmanager.md 2.4).
+ * the same, and the route keys that they share with us contain it (conformance/spec/alertmanager.md 2.4).
  */
 function anchoredTwice(name: string, { field }: MapEntry[1]): Matcher | undefined {
   // An empty pattern would select the alerts without the label, which nobody means by `team:` without a value.

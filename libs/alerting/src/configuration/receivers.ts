@@ -1,4 +1,4 @@
-/** Reads `receivers`: names, labels and lists of integrations (docs/spec/alertmanager.md 1.8). */
+/** Reads `receivers`: names, labels and lists of integrations (conformance/spec/alertmanager.md 1.8). */
 import { AppError, assert } from '@tocsin/kernel';
 import { createMatcher, goQuote, LabelSet } from '@tocsin/model';
 import { formatDuration, parseDuration } from '@tocsin/settings';

@@ -2,7 +2,7 @@
  * @module alerting/configuration/routes
  *
  * Reads the routing tree as written, and resolves it into nodes with all inherited options
- * (docs/spec/alertmanager.md 1.5). Both forms are needed: the written one is rendered, and only the receiver that
+ * (conformance/spec/alertmanager.md 1.5). Both forms are needed: the written one is rendered, and only the receiver that
  * a route itself names is checked.
  */
 import { formatMatchers, goQuote, isValidLabelName } from '@tocsin/model';

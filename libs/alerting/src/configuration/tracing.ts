@@ -1,4 +1,4 @@
-/** Reads `tracing` (docs/spec/alertmanager.md 1.10). */
+/** Reads `tracing` (conformance/spec/alertmanager.md 1.10). */
 import type { Field } from '@tocsin/settings';
 import { readHeaders, readTlsConfig } from './http-config.ts';
 import { readBoolean, readDurationText, readText, setField, type ReadingContext } from './reading.ts';

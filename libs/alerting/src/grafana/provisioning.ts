@@ -2,7 +2,7 @@
  * @module alerting/grafana/provisioning
  *
  * Reads contact points, notification policies, mute timings and templates from provisioning files of Grafana
- * (docs/spec/rules.md 1.7) and adds them to an Alertmanager configuration, so that there is only one kind of
+ * (conformance/spec/rules.md 1.7) and adds them to an Alertmanager configuration, so that there is only one kind of
  * routing. Parts of the configuration are replaced only by parts with the same name.
  *
  * Invariants

@@ -1,5 +1,5 @@
 /**
- * Routes for rules with their own notification settings, as in Grafana (docs/spec/alertmanager.md 10.3). They match
+ * Routes for rules with their own notification settings, as in Grafana (conformance/spec/alertmanager.md 10.3). They match
  * labels that the scheduler adds to the alerts.
  *
  * These routes exist for all receivers, no matter where they were defined, because rules can come from the scheduler's

@@ -3,7 +3,7 @@
  *
  * Prevents duplicates: decides whether a flush must be sent, given what any replica has already sent to the
  * receiver. F stands for the firing alerts of the batch, R for the resolved ones and E for the log entry. The
- * first matching row decides (docs/spec/alertmanager.md 6.2):
+ * first matching row decides (conformance/spec/alertmanager.md 6.2):
  *
  *   1  no E, F not empty                       first notification
  *   2  no E, F empty                           -

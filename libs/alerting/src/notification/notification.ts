@@ -27,7 +27,7 @@
  */
 import { assert, backOffMs, type MonoMs } from '@tocsin/kernel';
 
-/** Pauses between attempts (docs/spec/alertmanager.md 6.3): 500 ms × 1.5ⁿ, each ± 50 %, at most a minute. */
+/** Pauses between attempts (conformance/spec/alertmanager.md 6.3): 500 ms × 1.5ⁿ, each ± 50 %, at most a minute. */
 const BACK_OFF_FIRST_MS = 500;
 const BACK_OFF_FACTOR = 1.5;
 const BACK_OFF_MAX_MS = 60_000;
@@ -87,7 +87,7 @@ interface Decide {
   readonly type: 'decide';
   /**
    * `log-end`: the integration sends no resolved alerts, but the log must forget the firing ones
-   * (docs/spec/alertmanager.md 6.3).
+   * (conformance/spec/alertmanager.md 6.3).
    */
   readonly finding: 'send' | 'log-end' | 'nothing';
   /**

@@ -2,7 +2,7 @@
  * @module alerting/notification/turn
  *
  * Decides when a replica may send. All replicas hold the same groups, and each one waits until every earlier
- * one has had time to send and to gossip its log entry (docs/spec/gossip.md 4.7). A lost or late peer costs a
+ * one has had time to send and to gossip its log entry (conformance/spec/gossip.md 4.7). A lost or late peer costs a
  * delay, but never the notification.
  *
  * Tocsin replicas also report what they are doing, which shortens or extends the wait

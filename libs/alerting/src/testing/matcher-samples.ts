@@ -54,7 +54,7 @@ export const sampleMatchers: readonly SilenceMatcher[] = [
   ...each(['=~', '=~', '!~'], PATTERNS),
 ];
 
-/** Matches as described in docs/spec/alertmanager.md 2.4. A set with an invalid pattern matches nothing. */
+/** Matches as described in conformance/spec/alertmanager.md 2.4. A set with an invalid pattern matches nothing. */
 export function bruteForce(sets: readonly MatcherSet[], labels: LabelSet): boolean {
   return sets.some((set) => {
     if (set.length === 0) return false;

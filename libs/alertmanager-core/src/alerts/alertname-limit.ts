@@ -1,7 +1,7 @@
 /**
  * @module alertmanager-core/alerts/alertname-limit
  *
- * Implements `--alerts.per-alertname-limit` (docs/spec/alertmanager.md 3.4), which limits the alerts with the
+ * Implements `--alerts.per-alertname-limit` (conformance/spec/alertmanager.md 3.4), which limits the alerts with the
  * same name. When the limit is reached, a new alert replaces the one that ended first. If none has ended, the
  * new alert is dropped. Its sender gets no error. Dropped alerts are counted, and reported in the log and as
  * an event once a minute for each name. Alerts that are known already are always accepted.

@@ -1,7 +1,7 @@
 /**
  * @module alertmanager-core/groups/dispatcher
  *
- * Aggregation groups and their timers (docs/spec/alertmanager.md 4.2 to 4.4). There is one group for each
+ * Aggregation groups and their timers (conformance/spec/alertmanager.md 4.2 to 4.4). There is one group for each
  * route and set of group labels, and one flush of a group at a time. This module decides when a group is
  * flushed and which alerts stay in it afterwards, by the rules of `alerting/group`. `pipeline.ts` runs the
  * flush.

@@ -2,7 +2,7 @@
  * @module alertmanager-core/groups/pipeline
  *
  * Runs one flush of one group. It removes alerts that are inhibited, muted or silenced. Then each integration
- * of the receiver decides and sends separately (docs/spec/alertmanager.md 6). Each stage reports what it
+ * of the receiver decides and sends separately (conformance/spec/alertmanager.md 6). Each stage reports what it
  * removed and why.
  */
 import {

@@ -1,7 +1,7 @@
 /**
  * @module alertmanager-core/groups/route-labels
  *
- * Renders the labels of routes (docs/spec/alertmanager.md 4.3). Each value is a template with the same data
+ * Renders the labels of routes (conformance/spec/alertmanager.md 4.3). Each value is a template with the same data
  * as notification templates, and can refer to other labels of its route. If a label cannot be rendered, the
  * notification is sent without it, and the error is logged once for each configuration. All labels of a
  * notification share a budget.

@@ -2,7 +2,7 @@
  * @module alertmanager-core/muting/muting
  *
  * Removes the alerts of a flush that are inhibited, silenced, or muted by a time interval
- * (docs/spec/alertmanager.md 6.1, stages 2 to 5). It is called several times during a flush, since the result
+ * (conformance/spec/alertmanager.md 6.1, stages 2 to 5). It is called several times during a flush, since the result
  * may change while the flush waits. Each result is reported and counted once.
  */
 import { timeMute, type FlushAlert, type Inhibitor } from '@tocsin/alerting';

@@ -542,7 +542,7 @@ class NotificationRun {
   }
 
   /**
-   * Nobody is notified, but the log must no longer contain the alerts as firing (docs/spec/alertmanager.md
+   * Nobody is notified, but the log must no longer contain the alerts as firing (conformance/spec/alertmanager.md
    * 6.3).
    */
   #logEnd(): void {

@@ -1,5 +1,5 @@
 /**
- * Prints alerts as JSON (docs/spec/alertmanager.md 7.1). A list may have 50,000 of them, so texts that were
+ * Prints alerts as JSON (conformance/spec/alertmanager.md 7.1). A list may have 50,000 of them, so texts that were
  * printed before are reused.
  */
 import { formatMillis, type Alert } from '@tocsin/model';

@@ -1,4 +1,4 @@
-/** API v2 as upstream answers it (docs/spec/alertmanager.md 7), and Tocsin's other views of alerts and events. */
+/** API v2 as upstream answers it (conformance/spec/alertmanager.md 7), and Tocsin's other views of alerts and events. */
 import { describeIntegrations, matchesAll } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import {

@@ -1,4 +1,4 @@
-/** Successful answers of API v2, and its two formats for errors (docs/spec/alertmanager.md 7.2). */
+/** Successful answers of API v2, and its two formats for errors (conformance/spec/alertmanager.md 7.2). */
 import type { AppError, HttpResponse } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 

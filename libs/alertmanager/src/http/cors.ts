@@ -1,5 +1,5 @@
 /**
- * Answers requests from pages of other origins (docs/spec/alertmanager.md 7.3). They get what Alertmanager gives them,
+ * Answers requests from pages of other origins (conformance/spec/alertmanager.md 7.3). They get what Alertmanager gives them,
  * and nothing that only Tocsin has. As upstream, DELETE is not allowed, so such a page cannot end a silence.
  */
 import { isOwnApi, type HttpRequest, type HttpResponse } from '@tocsin/kernel';

@@ -1,5 +1,5 @@
 /**
- * Checks the media types of requests as upstream does (docs/spec/alertmanager.md 7.2): `Content-Type` only if
+ * Checks the media types of requests as upstream does (conformance/spec/alertmanager.md 7.2): `Content-Type` only if
  * there is a body, and `Accept` only if there is none.
  */
 import type { HttpRequest } from '@tocsin/kernel';

@@ -1,6 +1,6 @@
 /**
  * Reading of posted bodies: JSON first, then the shape, with upstream's codes and texts
- * (docs/spec/alertmanager.md 7.1, 7.2). Unknown fields are ignored.
+ * (conformance/spec/alertmanager.md 7.1, 7.2). Unknown fields are ignored.
  */
 import type { RawAlert, SilenceMatcher, SilenceRequest } from '@tocsin/alerting';
 import { messageOf, unexpected, type AppError } from '@tocsin/kernel';

@@ -1,7 +1,7 @@
 /**
  * @module alertmanager/http/v2-routes
  *
- * Checks and answers requests below `/api/v2/`: those that upstream has, too (docs/spec/alertmanager.md 7), and below
+ * Checks and answers requests below `/api/v2/`: those that upstream has, too (conformance/spec/alertmanager.md 7), and below
  * `/api/v2/tocsin/` those that only Tocsin has. The features declare the routes.
  */
 import { Router, guarded, type HttpRequest, type HttpResponse, type RouteMatch } from '@tocsin/kernel';

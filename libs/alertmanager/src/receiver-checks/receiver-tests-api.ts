@@ -46,7 +46,7 @@ export async function sendTests(
   return { receivers: await tested(deps, { request, tenant }, receivers, body.alert) };
 }
 
-/** Grafana's answer and statuses (docs/spec/alertmanager.md 10.2). */
+/** Grafana's answer and statuses (conformance/spec/alertmanager.md 10.2). */
 export async function testAsGrafana(
   deps: TestDeps,
   tenant: TenantAlertmanager,

@@ -1,7 +1,7 @@
 /**
  * @module alertmanager/recorder/recorded-events
  *
- * The format of recorded events (docs/spec/alertmanager.md 9.3). It follows the JSON mapping of protobuf:
+ * The format of recorded events (conformance/spec/alertmanager.md 9.3). It follows the JSON mapping of protobuf:
  * camelCase names, 64-bit numbers as strings, enums by name, durations like `14400s`, and no zero values.
  * Consumers of Alertmanager's event recorder rely on these names, so they must not change.
  */

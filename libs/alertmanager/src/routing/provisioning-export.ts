@@ -1,4 +1,4 @@
-/** `GET /api/v1/provisioning/…/export` returns the running configuration in Grafana's export format (docs/spec/rules.md 1.7). */
+/** `GET /api/v1/provisioning/…/export` returns the running configuration in Grafana's export format (conformance/spec/rules.md 1.7). */
 import { EXPORTED, exportProvisioning, type ExportedSection } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import { AppError, type HttpRequest, type HttpResponse } from '@tocsin/kernel';

@@ -1,4 +1,4 @@
-/** These endpoints say who the caller is, and who has changed what (docs/reference/access.md). */
+/** These endpoints say who the caller is, and who has changed what (docs/guides/access.md). */
 import { AUDIT_RESULTS } from '@tocsin/kernel';
 import * as v from 'valibot';
 import type { Endpoint, TypeOf } from '../endpoint.ts';

@@ -1,4 +1,4 @@
-/** Notifications that could not be delivered (docs/reference/dead-letters.md). */
+/** Notifications that could not be delivered (docs/guides/dead-letters.md). */
 import { optionalReplicas } from '../parameters.ts';
 import * as v from 'valibot';
 import type { Endpoint, TypeOf } from '../endpoint.ts';

@@ -1,5 +1,5 @@
 /**
- * Why somebody was notified, and who would be (docs/reference/explain.md). All times, also those within sentences, are
+ * Why somebody was notified, and who would be (docs/guides/explain.md). All times, also those within sentences, are
  * RFC 3339 in UTC with milliseconds, so that a client can convert them to local time.
  */
 import * as v from 'valibot';
@@ -34,7 +34,7 @@ const receiverRef = v.object({ groupName: text, integration: text, index: count 
 const reason = described(text, 'Why people are notified, such as `first notification`.');
 const givenLabels = repeated('Labels of the alert: {a="b",c="d"}, or one a="b" each.');
 
-/** docs/reference/explain.md says what each verdict means. */
+/** docs/guides/explain.md says what each verdict means. */
 const verdict = word([
   'notified',
   'partly-notified',

@@ -1,5 +1,5 @@
 /**
- * Replays the history of a tenant. Nothing is stored or sent. `docs/reference/replay.md` explains the reports, which
+ * Replays the history of a tenant. Nothing is stored or sent. `docs/guides/replay.md` explains the reports, which
  * `tocsin replay -o json` and `tocsin noise -o json` print, too.
  */
 import { BODY_BYTES } from '@tocsin/kernel';

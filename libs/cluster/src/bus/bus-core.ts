@@ -2,7 +2,7 @@
  * @module cluster/bus/bus-core
  *
  * A cluster whose members exchange messages through Redis or NATS instead of gossip. It uses the channels
- * that Grafana uses (docs/spec/gossip.md 6.2), so that Grafana can be a member: updates are published on the
+ * that Grafana uses (conformance/spec/gossip.md 6.2), so that Grafana can be a member: updates are published on the
  * channel of their state, full states on `full_state`. Tocsin replicas also have a channel each for messages
  * that only Tocsin understands.
  *

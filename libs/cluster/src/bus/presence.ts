@@ -1,7 +1,7 @@
 /**
  * @module cluster/bus/presence
  *
- * Decides who is a member from the heartbeats that a bus stores (docs/spec/gossip.md 6.2). Pure.
+ * Decides who is a member from the heartbeats that a bus stores (conformance/spec/gossip.md 6.2). Pure.
  *
  * Grafana trusts whatever it reads. But a server that was restarted, or failed over to an outdated copy, has
  * forgotten members that are alive. Positions would change, and two replicas would send the same

@@ -3,7 +3,7 @@
  *
  * Messages that wait to be gossiped. Those with the fewest transmissions are taken first, then the longest,
  * then the newest. Messages that do not fit into the packet are skipped. After a number of transmissions that
- * depends on the size of the cluster, a message is dropped (docs/spec/gossip.md 2.9).
+ * depends on the size of the cluster, a message is dropped (conformance/spec/gossip.md 2.9).
  *
  * The messages are grouped by transmissions and by length, so that taking some is fast with thousands
  * waiting.

@@ -2,7 +2,7 @@
  * @module cluster/memberlist/label
  *
  * The cluster label keeps clusters apart. It comes first in every packet, and in what the client of a
- * connection sends; answers have none (docs/spec/gossip.md 1.8). It is added and checked here, so that the
+ * connection sends; answers have none (conformance/spec/gossip.md 1.8). It is added and checked here, so that the
  * engine sees neither labels nor traffic of other clusters.
  */
 import { AppError, orAppError } from '@tocsin/kernel';

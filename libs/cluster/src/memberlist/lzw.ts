@@ -3,7 +3,7 @@
  *
  * LZW compression with the parameters that memberlist uses with Go's `compress/lzw`: LSB order, 8-bit
  * literals, clear code 256, end code 257, widths 9 to 12, no early change. The output has the same bytes as
- * Go's (docs/spec/gossip.md 1.6).
+ * Go's (conformance/spec/gossip.md 1.6).
  */
 import { AppError } from '@tocsin/kernel';
 

@@ -2,7 +2,7 @@
  * @module cluster/memberlist/membership
  *
  * Decides what an alive, suspect or dead message means, given what is known about the node. Pure; the roster
- * applies the decisions. The rules are described in docs/spec/gossip.md 2.3 to 2.7 and 1.11.
+ * applies the decisions. The rules are described in conformance/spec/gossip.md 2.3 to 2.7 and 1.11.
  *
  * Invariants
  *  - An alive message needs a higher incarnation than the known one, while suspect and dead messages need at

@@ -2,7 +2,7 @@
  * @module cluster/memberlist/packet
  *
  * Encodes and decodes packets. Around the messages there are up to three layers, from the outside: checksum,
- * compression, compound (docs/spec/gossip.md 1.4 to 1.7). `label.ts` handles the cluster label outside of
+ * compression, compound (conformance/spec/gossip.md 1.4 to 1.7). `label.ts` handles the cluster label outside of
  * these.
  *
  * Any bytes lead to messages or to an AppError `invalid` or `limit`. An invalid part of a compound does not

@@ -1,7 +1,7 @@
 /**
  * @module cluster/memberlist/prober
  *
- * Checks one member after another (docs/spec/gossip.md 2.8). It sends a ping. If the ack is late, it asks
+ * Checks one member after another (conformance/spec/gossip.md 2.8). It sends a ping. If the ack is late, it asks
  * other members to ping the target and pings it over TCP. If there is no answer at the end of the interval,
  * it suspects the target.
  *

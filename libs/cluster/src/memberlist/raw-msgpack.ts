@@ -5,7 +5,7 @@
  * bytes, integers and booleans. General decoders would convert bytes to text and destroy addresses.
  *
  * Older and newer peers encode signed integers above 127 differently (`cc/cd/ce` or `d1/d2`). The reader
- * accepts both; for the writer, it is a parameter. See docs/spec/gossip.md 1.3.
+ * accepts both; for the writer, it is a parameter. See conformance/spec/gossip.md 1.3.
  */
 import { AppError } from '@tocsin/kernel';
 import { decodeUtf8, isUtf8, utf8Length, writeUtf8 } from '@tocsin/wire';

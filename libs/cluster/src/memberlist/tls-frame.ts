@@ -1,7 +1,7 @@
 /**
  * @module cluster/memberlist/tls-frame
  *
- * The frames that precede all data on a TLS connection (docs/spec/gossip.md 2.12): a length (`u32`, little
+ * The frames that precede all data on a TLS connection (conformance/spec/gossip.md 2.12): a length (`u32`, little
  * endian), then a protobuf message with version, kind, sender and data. The transport manages sockets, and
  * writes each frame in one TLS record.
  */

@@ -1,7 +1,7 @@
 /**
  * @module cluster/peer/entry-rules
  *
- * How to merge entries of a replicated channel (docs/spec/gossip.md 4.2 and 5). The worker and the main
+ * How to merge entries of a replicated channel (conformance/spec/gossip.md 4.2 and 5). The worker and the main
  * thread use the same rules, so that both end up with the same entries. The order of arrival does not matter:
  * merging is commutative, associative and idempotent. Only between entries with equal timestamps does the
  * first one win.

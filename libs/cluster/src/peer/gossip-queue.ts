@@ -1,6 +1,6 @@
 /**
  * Updates that wait to be gossiped. They also fill the free space of packets that are sent anyway
- * (docs/spec/gossip.md 3.5). The queue is limited; push/pull delivers updates that were dropped.
+ * (conformance/spec/gossip.md 3.5). The queue is limited; push/pull delivers updates that were dropped.
  */
 import { BroadcastQueue } from '../memberlist/broadcast-queue.ts';
 import { clusterMetrics } from '../metrics.ts';

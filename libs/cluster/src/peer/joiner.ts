@@ -1,7 +1,7 @@
 /**
  * @module cluster/peer/joiner
  *
- * Finds the other members and reconnects to lost ones (docs/spec/gossip.md 3.3). There are three kinds of
+ * Finds the other members and reconnects to lost ones (conformance/spec/gossip.md 3.3). There are three kinds of
  * attempts: the first join, new addresses of a configured name, and peers that became unreachable. An address
  * that a name no longer resolves to is dropped at once, since its pod was replaced. Without configured peers,
  * the database takes the place of a name.

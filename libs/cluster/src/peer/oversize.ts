@@ -2,7 +2,7 @@
  * @module cluster/peer/oversize
  *
  * Sends updates that are too large for gossip to all other members over TCP. It sends one update at a time,
- * to all members at once (docs/spec/gossip.md 3.5). If a member hangs, further updates wait in a queue. When
+ * to all members at once (conformance/spec/gossip.md 3.5). If a member hangs, further updates wait in a queue. When
  * the queue is full, they are dropped and later delivered by push/pull.
  */
 import { AppError } from '@tocsin/kernel';

@@ -2,7 +2,7 @@
  * @module cluster/worker/entry-flow
  *
  * Moves entries through the worker: from the main thread to the other members, and from members to the
- * worker's copy, the main thread and further members (docs/spec/gossip.md 3.4, 3.5).
+ * worker's copy, the main thread and further members (conformance/spec/gossip.md 3.4, 3.5).
  *
  * Invariants
  *  - An entry that is new in the worker's copy is posted to the main thread in the same turn, even if a later

@@ -1,5 +1,5 @@
 /**
- * Evaluates `classic_conditions`, the conditions of old dashboard alerts in Grafana (docs/spec/rules.md 3.7). They
+ * Evaluates `classic_conditions`, the conditions of old dashboard alerts in Grafana (conformance/spec/rules.md 3.7). They
  * give one result for all series.
  */
 import { LabelSet } from '@tocsin/model';

@@ -1,6 +1,6 @@
 /**
  * Turns the results of a pipeline into one state for each label set: Normal, Alerting, NoData or Error, with the
- * values that led to it (docs/spec/rules.md 3.9).
+ * values that led to it (conformance/spec/rules.md 3.9).
  */
 import { AppError } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';

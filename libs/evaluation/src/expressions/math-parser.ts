@@ -1,5 +1,5 @@
 /**
- * Parses `math` expressions of Grafana (docs/spec/rules.md 3.5). Unary operators have the highest precedence, even
+ * Parses `math` expressions of Grafana (conformance/spec/rules.md 3.5). Unary operators have the highest precedence, even
  * over `**`. Binary operators with the same precedence are left-associative.
  */
 import { AppError } from '@tocsin/kernel';

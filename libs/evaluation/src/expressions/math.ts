@@ -1,4 +1,4 @@
-/** Evaluates `math` expressions of Grafana for lists of values (docs/spec/rules.md 3.5). */
+/** Evaluates `math` expressions of Grafana for lists of values (conformance/spec/rules.md 3.5). */
 import { AppError } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import { COMPARE } from '../comparisons.ts';

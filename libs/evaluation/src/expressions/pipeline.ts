@@ -2,7 +2,7 @@
  * @module evaluation/expressions/pipeline
  *
  * The queries and expressions of a Grafana rule as a graph. It determines what the data sources are asked, and in
- * which order the expressions are evaluated (docs/spec/rules.md 3.1).
+ * which order the expressions are evaluated (conformance/spec/rules.md 3.1).
  *
  * Invariants
  *  - Every pipeline can be run: all refIds exist, and no expression depends on itself.

@@ -1,4 +1,4 @@
-/** Reduces series to single numbers, like the `reduce` expression of Grafana (docs/spec/rules.md 3.3). */
+/** Reduces series to single numbers, like the `reduce` expression of Grafana (conformance/spec/rules.md 3.3). */
 import { AppError } from '@tocsin/kernel';
 import type { Value } from './value.ts';
 

@@ -1,4 +1,4 @@
-/** Converts series to equal time steps, like the `resample` expression of Grafana (docs/spec/rules.md 3.4). */
+/** Converts series to equal time steps, like the `resample` expression of Grafana (conformance/spec/rules.md 3.4). */
 import { AppError } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
 import { reduceNumbers } from './reduce.ts';

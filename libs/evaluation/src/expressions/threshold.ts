@@ -1,4 +1,4 @@
-/** Compares values with fixed numbers, and optionally with others for the recovery (docs/spec/rules.md 3.6). */
+/** Compares values with fixed numbers, and optionally with others for the recovery (conformance/spec/rules.md 3.6). */
 import type { Fingerprint } from '@tocsin/model';
 import { COMPARE } from '../comparisons.ts';
 import type { Value } from './value.ts';

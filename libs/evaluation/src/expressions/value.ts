@@ -1,4 +1,4 @@
-/** The values that queries and expressions of a Grafana rule produce (docs/spec/rules.md 3.2). */
+/** The values that queries and expressions of a Grafana rule produce (conformance/spec/rules.md 3.2). */
 import type { WallMs } from '@tocsin/kernel';
 import type { LabelSet } from '@tocsin/model';
 

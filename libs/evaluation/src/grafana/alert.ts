@@ -1,4 +1,4 @@
-/** Creates the annotations that people and receivers get with an alert (docs/spec/rules.md 4.6). */
+/** Creates the annotations that people and receivers get with an alert (conformance/spec/rules.md 4.6). */
 import { GRAFANA_URL_ANNOTATION, LabelSet } from '@tocsin/model';
 import type { LabelPair } from '@tocsin/model';
 import { formatFloat } from '@tocsin/templating';

@@ -1,7 +1,7 @@
 /**
  * @module evaluation/grafana/expand
  *
- * Turns the results of a condition into those of alert instances (docs/spec/rules.md 1.4, 4.1). The labels are
+ * Turns the results of a condition into those of alert instances (conformance/spec/rules.md 1.4, 4.1). The labels are
  * those of the result, then those of the rule, then those that tell the alertmanager which rule it is. The
  * annotations come from templates.
  */

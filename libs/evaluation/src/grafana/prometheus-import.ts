@@ -1,7 +1,7 @@
 /**
  * @module evaluation/grafana/prometheus-import
  *
- * Converts Prometheus rules to Grafana rules, and back without any change (docs/spec/rules.md 1.6). To make this
+ * Converts Prometheus rules to Grafana rules, and back without any change (conformance/spec/rules.md 1.6). To make this
  * possible, each rule keeps its original text.
  *
  * Grafana stores only the rule itself. We store a group that contains just this rule, so that `limit`, `labels`

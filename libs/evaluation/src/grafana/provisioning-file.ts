@@ -1,7 +1,7 @@
 /**
  * @module evaluation/grafana/provisioning-file
  *
- * Reads the rules in files from the folder `provisioning/alerting` of Grafana (docs/spec/rules.md 1.7). Other
+ * Reads the rules in files from the folder `provisioning/alerting` of Grafana (conformance/spec/rules.md 1.7). Other
  * sections, such as contact points, are read by the alertmanager.
  */
 import { messageOf } from '@tocsin/kernel';

@@ -1,7 +1,7 @@
 /**
  * @module evaluation/grafana/rule-decoder
  *
- * Reads Grafana rules and groups in all of their formats and reports every error (docs/spec/rules.md 1.1 to
+ * Reads Grafana rules and groups in all of their formats and reports every error (conformance/spec/rules.md 1.1 to
  * 1.4).
  *
  * Like Grafana, we accept unknown fields, because newer releases write more of them. Every field that is not read

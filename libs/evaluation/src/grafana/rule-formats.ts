@@ -1,6 +1,6 @@
 /**
  * Grafana rules have the same content in three formats. This table has the names of their fields, which is the
- * only difference between them (docs/spec/rules.md 1.7, 7.3, 7.4).
+ * only difference between them (conformance/spec/rules.md 1.7, 7.3, 7.4).
  */
 
 /** `file`: provisioning files. `provisioning`: JSON of the provisioning API. `ruler`: JSON of the ruler API. */

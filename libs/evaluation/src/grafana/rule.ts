@@ -1,5 +1,5 @@
 /**
- * Grafana rules after decoding (docs/spec/rules.md 1.1 to 1.4): defaults are filled in and durations are in
+ * Grafana rules after decoding (conformance/spec/rules.md 1.1 to 1.4): defaults are filled in and durations are in
  * milliseconds. They do not depend on the format of files and APIs.
  */
 import type { LabelSet } from '@tocsin/model';

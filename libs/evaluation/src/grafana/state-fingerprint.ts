@@ -1,5 +1,5 @@
 /**
- * Decides whether the alerts of a Grafana rule keep their states after an edit (docs/spec/rules.md 2.3). Grafana
+ * Decides whether the alerts of a Grafana rule keep their states after an edit (conformance/spec/rules.md 2.3). Grafana
  * also resets them when a rule moves within its group, to another group or to another panel. That does not change
  * the alerts, so we keep the states.
  */

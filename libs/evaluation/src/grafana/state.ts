@@ -1,7 +1,7 @@
 /**
  * @module evaluation/grafana/state
  *
- * The state machine of alert rules in Grafana (docs/spec/rules.md 4.1 to 4.5). It is a pure function of the
+ * The state machine of alert rules in Grafana (conformance/spec/rules.md 4.1 to 4.5). It is a pure function of the
  * previous instances, the results of this evaluation, and the evaluation time.
  *
  *              alerting        `for` over            gone

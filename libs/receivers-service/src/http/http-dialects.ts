@@ -1,6 +1,6 @@
 /**
  * Decides how an integration sends HTTP requests: according to its `http_config`, or like Grafana
- * (docs/spec/integrations.md 3).
+ * (conformance/spec/integrations.md 3).
  */
 import { toJson, type IntegrationSchema, type SettingMap } from '@tocsin/alerting';
 import { HttpSender, readHttpConfig, type HttpAnswer, type OutgoingRequest } from '@tocsin/http-client';

@@ -1,5 +1,5 @@
 /**
- * Turns discovered targets into the URLs that alerts are sent to, like Prometheus (docs/spec/rules.md 5.2).
+ * Turns discovered targets into the URLs that alerts are sent to, like Prometheus (conformance/spec/rules.md 5.2).
  */
 import { LabelSet, relabel } from '@tocsin/model';
 import type { AlertmanagersConfig, TargetGroup } from './alerting-config.ts';

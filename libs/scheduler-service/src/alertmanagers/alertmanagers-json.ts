@@ -1,4 +1,4 @@
-/** Answers of the Prometheus and Grafana APIs about alertmanagers (docs/spec/rules.md 5.3). */
+/** Answers of the Prometheus and Grafana APIs about alertmanagers (conformance/spec/rules.md 5.3). */
 import type { AlertmanagerLink, AlertmanagersChoice } from './alertmanager-link.ts';
 
 export interface ShownAlertmanagers {

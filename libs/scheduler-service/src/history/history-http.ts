@@ -1,6 +1,6 @@
 /**
  * Returns the state history in the format of Grafana, so that its pages and tools can read it
- * (docs/spec/rules.md 6.3), and the last evaluations of each instance.
+ * (conformance/spec/rules.md 6.3), and the last evaluations of each instance.
  */
 import { AppError, findEntries } from '@tocsin/kernel';
 import type { AppendOnlyStore, EntryQuery, HistoryRecord, HttpRequest, WallMs } from '@tocsin/kernel';

@@ -1,5 +1,5 @@
 /**
- * Decides which state changes are recorded, and in which format, both like Grafana (docs/spec/rules.md 6.1,
+ * Decides which state changes are recorded, and in which format, both like Grafana (conformance/spec/rules.md 6.1,
  * 6.2).
  *
  * Why: docs/adr/0055-state-history.md

@@ -1,4 +1,4 @@
-/** State history and the last evaluations: docs/reference/state-history.md. */
+/** State history and the last evaluations: docs/guides/state-history.md. */
 import { getEvaluations } from '@tocsin/api';
 import { handle, READING, TextAnswer } from './route.ts';
 import type { ApiRoute } from './route.ts';

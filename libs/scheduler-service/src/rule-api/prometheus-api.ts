@@ -2,7 +2,7 @@
  * @module scheduler-service/rule-api/prometheus-api
  *
  * Implements the ruler API of Mimir and Cortex, for mimirtool and similar tools, in two variants. Groups
- * below `/api/convert` are converted to Grafana rules (docs/spec/rules.md 1.6). All others are stored and
+ * below `/api/convert` are converted to Grafana rules (conformance/spec/rules.md 1.6). All others are stored and
  * evaluated like in Prometheus. Both variants return groups as they were written.
  */
 import {

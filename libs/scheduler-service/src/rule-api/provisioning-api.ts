@@ -1,5 +1,5 @@
 /**
- * Implements Grafana's provisioning API for rules and groups, with its exports (docs/spec/rules.md 1.7, 7.4).
+ * Implements Grafana's provisioning API for rules and groups, with its exports (conformance/spec/rules.md 1.7, 7.4).
  */
 import { encodeProvisioningFile } from '@tocsin/evaluation';
 import type { GrafanaGroup } from '@tocsin/evaluation';

@@ -1,7 +1,7 @@
 /**
  * @module scheduler-service/rule-api/rule-list
  *
- * Lists Grafana rules and their states for Grafana's own list of rules (docs/spec/rules.md 7.2). The format
+ * Lists Grafana rules and their states for Grafana's own list of rules (conformance/spec/rules.md 7.2). The format
  * is that of Prometheus with additional fields and filters.
  */
 import type { GrafanaRule } from '@tocsin/evaluation';

@@ -1,4 +1,4 @@
-/** Implements Grafana's ruler API, which its rule editor uses (docs/spec/rules.md 7.3). */
+/** Implements Grafana's ruler API, which its rule editor uses (conformance/spec/rules.md 7.3). */
 import { encodeGrafanaGroup } from '@tocsin/evaluation';
 import { append, AppError } from '@tocsin/kernel';
 import type { JsonValue } from '@tocsin/settings';

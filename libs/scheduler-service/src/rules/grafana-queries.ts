@@ -1,5 +1,5 @@
 /**
- * Runs the queries of a Grafana rule, with retries (docs/spec/rules.md 2.5). Only the last result of each
+ * Runs the queries of a Grafana rule, with retries (conformance/spec/rules.md 2.5). Only the last result of each
  * query counts. Failures that a retry cannot fix are not retried.
  */
 import { AppError, backOffMs, delay, messageOf } from '@tocsin/kernel';

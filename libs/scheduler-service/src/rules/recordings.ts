@@ -1,4 +1,4 @@
-/** Calculates the samples of Prometheus and Grafana recording rules (docs/spec/rules.md 1.2 and 2.8). */
+/** Calculates the samples of Prometheus and Grafana recording rules (conformance/spec/rules.md 1.2 and 2.8). */
 import { AppError } from '@tocsin/kernel';
 import { Pipeline } from '@tocsin/evaluation';
 import type {

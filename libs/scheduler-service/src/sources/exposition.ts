@@ -19,7 +19,7 @@ import type { SourceType } from './source-type.ts';
 const PAGES_KEPT = 16;
 
 export const exposition: SourceType = sourceType({
-  doc: 'A `/metrics` page, without a Prometheus. Expressions are selectors with a comparison, such as `up{job="x"} == 0`. For charts, the scheduler [keeps the samples of the last hour](console.md#charts-of-rules-on-a-metrics-page).',
+  doc: 'A `/metrics` page, without a Prometheus. Expressions are selectors with a comparison, such as `up{job="x"} == 0`. For charts, the scheduler [keeps the samples of the last hour](../guides/console.md#charts-of-rules-on-a-metrics-page).',
   settings: httpSettings,
   open(values, { concurrentMax, isIsolated, name, samplesMax }, deps): DataSource {
     const pages = new Pages(new SourceHttp(name, concurrentMax, values, deps));

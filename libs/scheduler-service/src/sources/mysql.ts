@@ -6,7 +6,7 @@ import { sourceType } from './source-type.ts';
 import type { SourceType } from './source-type.ts';
 
 export const mysql: SourceType = sourceType({
-  doc: 'MySQL and MariaDB. Queries must begin with `SELECT`, `WITH` or `SHOW`, unless `allow_procedures` is set, and run in a read-only transaction. That is [no substitute for a user who may only read](tenants.md#queries-of-rules).',
+  doc: 'MySQL and MariaDB. Queries must begin with `SELECT`, `WITH` or `SHOW`, unless `allow_procedures` is set, and run in a read-only transaction. That is [no substitute for a user who may only read](../guides/tenants.md#queries-of-rules).',
   settings: {
     ...sqlSettings,
     database: {

@@ -6,7 +6,7 @@ import { sourceType } from './source-type.ts';
 import type { SourceType } from './source-type.ts';
 
 export const postgres: SourceType = sourceType({
-  doc: 'PostgreSQL. Queries run in a read-only transaction. That is [no substitute for a user who may only read](tenants.md#queries-of-rules).',
+  doc: 'PostgreSQL. Queries run in a read-only transaction. That is [no substitute for a user who may only read](../guides/tenants.md#queries-of-rules).',
   settings: sqlSettings,
   open: (values, limits, deps) =>
     openSqlSource(values, limits, deps, {

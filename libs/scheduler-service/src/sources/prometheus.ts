@@ -49,7 +49,7 @@ export const prometheus: SourceType = sourceType({
       kind: 'string',
       name: 'outage_probe',
       default: 'count(up)',
-      doc: 'Simple expression that counts the series of the data source. If it fails, or the number drops to zero, [alerts keep firing](rules.md#if-a-data-source-fails).',
+      doc: 'Simple expression that counts the series of the data source. If it fails, or the number drops to zero, [alerts keep firing](../guides/rules.md#if-a-data-source-fails).',
     },
   },
   open(values, { concurrentMax, name, samplesMax }, deps): DataSource {

@@ -71,7 +71,7 @@ export const commonSettings = {
     kind: 'count',
     name: 'max_concurrent',
     default: 20,
-    doc: 'Maximum number of parallel queries, besides the probe for outages. More [have to wait](rules.md#if-the-scheduler-is-behind).',
+    doc: 'Maximum number of parallel queries, besides the probe for outages. More [have to wait](../guides/rules.md#if-the-scheduler-is-behind).',
   },
   samplesMax: {
     kind: 'count',

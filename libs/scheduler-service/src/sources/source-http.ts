@@ -51,7 +51,7 @@ export const requestSettings = {
     kind: 'section',
     name: 'sigv4',
     default: null,
-    doc: '[Sign requests for AWS](connections.md#query-a-data-source-at-aws).',
+    doc: '[Sign requests for AWS](../guides/connections.md#query-a-data-source-at-aws).',
   },
   proxyUrl: { kind: 'string', name: 'proxy_url', default: '', doc: 'URL of a proxy: http, https or socks5.' },
   noProxy: {
@@ -70,7 +70,7 @@ export const requestSettings = {
     kind: 'boolean',
     name: 'follow_redirects',
     default: true,
-    doc: '[Follow redirects](connections.md#if-a-data-source-redirects).',
+    doc: '[Follow redirects](../guides/connections.md#if-a-data-source-redirects).',
   },
   tlsCa: {
     kind: 'string',

@@ -31,7 +31,7 @@ export const sqlSettings = {
     name: 'user',
     default: '',
     isRequired: true,
-    doc: 'User. Choose one who [may only read](tenants.md#queries-of-rules).',
+    doc: 'User. Choose one who [may only read](../guides/tenants.md#queries-of-rules).',
   },
   password: { kind: 'string', name: 'password', default: '', doc: 'Password.' },
   sslmode: {
@@ -61,7 +61,7 @@ export const sqlSettings = {
     kind: 'boolean',
     name: 'allow_procedures',
     default: false,
-    doc: "Allow `CALL`, and PostgreSQL's functions that run SQL from a text, such as `dblink`. Editors of rules can then [do all that the user may do](tenants.md#queries-of-rules). In Grafana's files, this is `jsonData.allowProcedures`.",
+    doc: "Allow `CALL`, and PostgreSQL's functions that run SQL from a text, such as `dblink`. Editors of rules can then [do all that the user may do](../guides/tenants.md#queries-of-rules). In Grafana's files, this is `jsonData.allowProcedures`.",
   },
   answerBytesMax: {
     kind: 'count',

@@ -1,4 +1,4 @@
-/** Converts a table to the values of a Grafana rule (docs/spec/rules.md 3.2). */
+/** Converts a table to the values of a Grafana rule (conformance/spec/rules.md 3.2). */
 import { AppError } from '@tocsin/kernel';
 import type { SqlColumn } from '@tocsin/kernel';
 import type { LabelledNumber, Point, Series, Value } from '@tocsin/evaluation';

@@ -1,4 +1,4 @@
-/** Parses `--security.file` (docs/reference/access.md). Unknown fields are errors, so that no typo widens a grant. */
+/** Parses `--security.file` (docs/guides/access.md). Unknown fields are errors, so that no typo widens a grant. */
 import { BlockList, isIP } from 'node:net';
 import { AppError, ROLES, type Grant, type Role } from '@tocsin/kernel';
 import { parseMatcher } from '@tocsin/model';

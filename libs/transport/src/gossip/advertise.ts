@@ -1,7 +1,7 @@
 /**
  * @module transport/gossip/advertise
  *
- * Chooses the address that is advertised to peers (docs/spec/gossip.md 3.2): the configured one, otherwise
+ * Chooses the address that is advertised to peers (conformance/spec/gossip.md 3.2): the configured one, otherwise
  * the listen address, otherwise an address of this machine.
  *
  * A machine often has several addresses, and the default route says little about where the peers are. In

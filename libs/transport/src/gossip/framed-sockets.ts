@@ -2,7 +2,7 @@
  * @module transport/gossip/framed-sockets
  *
  * Sends packets and streams over TCP only, in the frame format of Alertmanager's TLS transport
- * (docs/spec/gossip.md 2.12). With TLS, a replica can join clusters that use `--cluster.tls-config`. Without
+ * (conformance/spec/gossip.md 2.12). With TLS, a replica can join clusters that use `--cluster.tls-config`. Without
  * TLS, this is for Tocsin replicas in networks that block UDP.
  *
  * Alertmanager discards everything that it has read after the end of a frame. So each frame is sent in one

@@ -1,7 +1,7 @@
 /**
  * @module transport/gossip/sealing
  *
- * Encrypts each packet and each stream message with AES-GCM, in the format of memberlist (docs/spec/gossip.md
+ * Encrypts each packet and each stream message with AES-GCM, in the format of memberlist (conformance/spec/gossip.md
  * 1.9): `version 1 | nonce | ciphertext | tag`, preceded on streams by `0x0a | length`. The cluster label and
  * that header are authenticated as well. Prometheus Alertmanager does not support this, so all members must
  * be Tocsin replicas.

@@ -2,7 +2,7 @@
  * @module transport/gossip/tls-config
  *
  * `--cluster.tls-config`: the file that configures mutual TLS between members, as in Alertmanager
- * (docs/spec/gossip.md 2.12). Its server section has the fields of the web configuration file, and its client
+ * (conformance/spec/gossip.md 2.12). Its server section has the fields of the web configuration file, and its client
  * section those of `tls_config` in Prometheus. Both are required, because each member opens and accepts
  * connections.
  */

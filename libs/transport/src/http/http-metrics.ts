@@ -1,4 +1,4 @@
-/** Metrics of HTTP requests, with the names and labels of Alertmanager (docs/spec/alertmanager.md 7.7). */
+/** Metrics of HTTP requests, with the names and labels of Alertmanager (conformance/spec/alertmanager.md 7.7). */
 import type { Meter } from '@tocsin/kernel';
 
 export const httpMetrics = {

@@ -5,7 +5,7 @@
  * target, because `request()` costs twice as much CPU time, and the global `fetch` many times more.
  *
  * A URL may contain a secret token in its path, query or user name. So errors never contain a URL, only
- * `<redacted>` (docs/spec/integrations.md 3).
+ * `<redacted>` (conformance/spec/integrations.md 3).
  */
 import {
   AppError,

@@ -1,7 +1,7 @@
 /**
  * Goal: Grafana instances and Tocsin replicas form one cluster over the same Redis.
  * Method: the test plays the role of Grafana with plain Redis commands and hand-made messages, so that it
- * does not depend on our own encoder. The format is described in docs/spec/gossip.md 6.2.
+ * does not depend on our own encoder. The format is described in conformance/spec/gossip.md 6.2.
  */
 import { gossipConfig, startBusCore } from '@tocsin/cluster';
 import { Redis } from 'ioredis';

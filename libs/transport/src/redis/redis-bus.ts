@@ -2,7 +2,7 @@
  * @module transport/redis/redis-bus
  *
  * Connects cluster members through Redis: a single server, Redis Cluster, or servers monitored by Sentinel.
- * Keys and channels are the same as in Grafana (docs/spec/gossip.md 6.2): `SET <prefix><name> <unix seconds>
+ * Keys and channels are the same as in Grafana (conformance/spec/gossip.md 6.2): `SET <prefix><name> <unix seconds>
  * EX 300`, `SCAN`, `PUBLISH`.
  *
  * One connection is for commands and another one for subscriptions. ioredis reconnects the first one. The

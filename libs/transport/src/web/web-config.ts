@@ -2,7 +2,7 @@
  * @module transport/web/web-config
  *
  * Validates `--web.config.file`, which has the format of Prometheus' exporter-toolkit
- * (docs/spec/alertmanager.md 7.6). It works on document nodes, so that every error is reported with its
+ * (conformance/spec/alertmanager.md 7.6). It works on document nodes, so that every error is reported with its
  * line. It does not read other files: a certificate is a path or a text, and `web-tls.ts` loads it.
  *
  * Unknown fields are errors, because each field protects something and a typo must not be ignored. Error

@@ -1,4 +1,4 @@
-/** Schemas of API v2 (docs/spec/alertmanager.md 7.1) that `libs/api` does not declare. */
+/** Schemas of API v2 (conformance/spec/alertmanager.md 7.1) that `libs/api` does not declare. */
 import { count, flag, listOf, object, ref, text, texts, time } from './building-blocks.ts';
 
 export const schemas: Readonly<Record<string, object>> = {

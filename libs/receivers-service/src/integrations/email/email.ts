@@ -1,7 +1,7 @@
 /**
  * @module receivers-service/integrations/email
  *
- * Sends one mail to all recipients (docs/spec/integrations.md 4).
+ * Sends one mail to all recipients (conformance/spec/integrations.md 4).
  */
 import { email as schema } from '@tocsin/alerting';
 import { formatMillis, inLocalZone, instantOf } from '@tocsin/model';

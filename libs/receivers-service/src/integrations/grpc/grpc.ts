@@ -1,7 +1,7 @@
 /**
  * @module receivers-service/integrations/grpc
  *
- * Sends the notification to a gRPC service of the user (docs/reference/own-integrations.md). It implements
+ * Sends the notification to a gRPC service of the user (docs/guides/own-integrations.md). It implements
  * the same API as our receivers service. If it does not know the settings, it says so and they are sent.
  */
 import { contentHash, grpc as schema } from '@tocsin/alerting';

@@ -1,6 +1,6 @@
 /**
  * Finds the issue of an alert group, creates or updates it, and moves it to the right state
- * (docs/spec/integrations.md 5.15). Alertmanager and Grafana search for and write different fields, which
+ * (conformance/spec/integrations.md 5.15). Alertmanager and Grafana search for and write different fields, which
  * `IssuePlan` describes.
  */
 import { masked, textOf, type HttpAnswer, type OutgoingRequest } from '@tocsin/http-client';

@@ -1,4 +1,4 @@
-/** Calls Opsgenie's alert API (docs/spec/integrations.md 5.5) for both Alertmanager and Grafana. */
+/** Calls Opsgenie's alert API (conformance/spec/integrations.md 5.5) for both Alertmanager and Grafana. */
 import type { OutgoingRequest } from '@tocsin/http-client';
 import type { SendJob } from '../../define-integration.ts';
 import { deliveryOf } from '../../delivery.ts';

@@ -1,4 +1,4 @@
-/** Sends events to PagerDuty (docs/spec/integrations.md 5.4) for both Alertmanager and Grafana. */
+/** Sends events to PagerDuty (conformance/spec/integrations.md 5.4) for both Alertmanager and Grafana. */
 import type { SendJob } from '../../define-integration.ts';
 import { deliveryOf, withErrorContext } from '../../delivery.ts';
 import { goJson, omitEmpty, omitEmptyList, type GoJson } from '../../go-json.ts';

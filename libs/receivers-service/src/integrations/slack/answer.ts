@@ -1,5 +1,5 @@
 /**
- * Interprets Slack's answers: webhooks answer `ok`, the Web API answers with JSON (docs/spec/integrations.md
+ * Interprets Slack's answers: webhooks answer `ok`, the Web API answers with JSON (conformance/spec/integrations.md
  * 5.3).
  */
 import { textOf, type HttpAnswer } from '@tocsin/http-client';

@@ -1,4 +1,4 @@
-/** Publishes one message to SNS (docs/spec/integrations.md 5.10) for both Alertmanager and Grafana. */
+/** Publishes one message to SNS (conformance/spec/integrations.md 5.10) for both Alertmanager and Grafana. */
 import { contentHash } from '@tocsin/alerting';
 import {
   awsCredentials,

@@ -1,4 +1,4 @@
-/** Calls Telegram's `sendMessage`, and handles its errors (docs/spec/integrations.md 5.9). */
+/** Calls Telegram's `sendMessage`, and handles its errors (conformance/spec/integrations.md 5.9). */
 import { fieldsIn, masked, type HttpAnswer } from '@tocsin/http-client';
 import type { SendJob } from '../../define-integration.ts';
 import { answerFields, refusalIn, type AnswerFields } from '../../http/chat-answer.ts';

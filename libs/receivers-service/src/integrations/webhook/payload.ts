@@ -1,6 +1,6 @@
 /**
  * Builds the body of a webhook, identical to that of Alertmanager 0.34 byte for byte
- * (docs/spec/integrations.md 5.1, 10).
+ * (conformance/spec/integrations.md 5.1, 10).
  */
 import { formatNanos } from '@tocsin/model';
 import { goJsonLabels, goJsonString } from '../../go-json.ts';

@@ -1,5 +1,5 @@
 /**
- * Sends messages as a WeCom app (docs/spec/integrations.md 5.8) for both Alertmanager and Grafana. Its access
+ * Sends messages as a WeCom app (conformance/spec/integrations.md 5.8) for both Alertmanager and Grafana. Its access
  * token is valid for two hours.
  */
 import { formatForm, type HttpAnswer } from '@tocsin/http-client';

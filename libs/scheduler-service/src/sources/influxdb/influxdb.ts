@@ -14,7 +14,7 @@ import { influxQl, influxQlValues } from './influxql.ts';
 import { requireReadingFlux, requireReadingInfluxQl } from './reading-queries.ts';
 
 export const influxdb: SourceType = sourceType({
-  doc: 'InfluxDB, with InfluxQL or Flux. Queries that write are refused. That is [no substitute for a user or token that may only read](tenants.md#queries-of-rules).',
+  doc: 'InfluxDB, with InfluxQL or Flux. Queries that write are refused. That is [no substitute for a user or token that may only read](../guides/tenants.md#queries-of-rules).',
   settings: {
     ...requestSettings,
     language: {

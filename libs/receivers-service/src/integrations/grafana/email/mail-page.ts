@@ -1,4 +1,4 @@
-/** Renders Grafana's mails (docs/spec/integrations.md 4.5) in HTML that mail programs support. */
+/** Renders Grafana's mails (conformance/spec/integrations.md 4.5) in HTML that mail programs support. */
 import type { WallMs } from '@tocsin/kernel';
 import { formatNanos } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';

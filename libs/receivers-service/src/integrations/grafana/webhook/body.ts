@@ -1,4 +1,4 @@
-/** Builds the default body of Grafana's webhook and OnCall (docs/spec/integrations.md 6). */
+/** Builds the default body of Grafana's webhook and OnCall (conformance/spec/integrations.md 6). */
 import { formatNanos } from '@tocsin/model';
 import type { Message } from '../../../define-integration.ts';
 import { goJson, type GoJson } from '../../../go-json.ts';
