@@ -21,7 +21,7 @@ import { WatchHub } from './api-v2/watch.ts';
 import type { ConsoleFiles } from './console/console.ts';
 import type { Feature, RouteDeps } from './feature.ts';
 import { featuresOf, type FeatureParts } from './features.ts';
-import { httpApi } from './http/http-api.ts';
+import { httpApi } from './http-api.ts';
 import { peerAnswers } from './http/peers.ts';
 import { tracedHttp } from './http/traced-http.ts';
 import { ValidationTurns } from './http/validation-turns.ts';

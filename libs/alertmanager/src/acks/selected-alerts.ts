@@ -4,7 +4,7 @@ import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { Input, postAck } from '@tocsin/api';
 import type { HttpRequest } from '@tocsin/kernel';
 import { isResolvedAt, type Alert } from '@tocsin/model';
-import { memberOf, queryAlerts } from '../api-v2/alert-query.ts';
+import { memberOf, queryAlerts } from '../common/alert-query.ts';
 import { parseFilter } from '../http/query.ts';
 import { rankOf, urgencyName } from '../http/urgency.ts';
 import { isOpen } from './open-alerts.ts';

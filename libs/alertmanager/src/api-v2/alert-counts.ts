@@ -9,8 +9,8 @@ import type { Alert } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import type { Call } from '../http/handle.ts';
 import type { LiveViews } from '../problems/live-views.ts';
-import { queryAlerts } from './alert-query.ts';
-import { isSuppressed, type Status } from './live-alerts.ts';
+import { queryAlerts } from '../common/alert-query.ts';
+import { isSuppressed, type Status } from '../common/live-alerts.ts';
 import { inSlices } from '../http/slices.ts';
 
 /** Combinations of values that are counted separately. Alerts with further combinations are summed as others. */

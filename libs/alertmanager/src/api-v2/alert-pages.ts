@@ -3,7 +3,7 @@ import { LABEL_NAME_LENGTH_MAX, type getAlertPage } from '@tocsin/api';
 import type { HttpResponse } from '@tocsin/kernel';
 import type { Alert } from '@tocsin/model';
 import type { Call } from '../http/handle.ts';
-import { queryAlerts } from './alert-query.ts';
+import { queryAlerts } from '../common/alert-query.ts';
 import { okJson } from '../http/answer.ts';
 import { instantKey, PageCollector, readPageRequest } from '../http/paging.ts';
 import { inSlices } from '../http/slices.ts';

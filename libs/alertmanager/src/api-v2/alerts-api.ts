@@ -13,11 +13,11 @@ import {
 } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 import { LabelSet, type Alert, type Fingerprint } from '@tocsin/model';
-import { alertJson, receiverJson } from './alert-json.ts';
+import { alertJson, receiverJson } from '../common/alert-json.ts';
 import type { AlertReader } from './alert-reader.ts';
 import { empty, okJson, refusedAlerts } from '../http/answer.ts';
 import { jsonList, jsonLists } from '../http/json-slices.ts';
-import { isSuppressed, liveTest, membersFor, statusOf, type Status } from './live-alerts.ts';
+import { isSuppressed, liveTest, membersFor, statusOf, type Status } from '../common/live-alerts.ts';
 import { filters, flag, receiverFilter, type ReceiverFilter } from '../http/query.ts';
 
 /** The work for a request is estimated from its size. */

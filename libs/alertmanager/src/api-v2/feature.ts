@@ -13,7 +13,7 @@ import {
 } from '@tocsin/api';
 import { BODY_BYTES, callerKeyOf, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
 import { iso, type Decision } from '@tocsin/model';
-import { decisionTest } from '../access/visible.ts';
+import { decisionTest } from '../common/visible.ts';
 import type { Feature } from '../feature.ts';
 import { eventStream, ok } from '../http/answer.ts';
 import { handle, handleAsText, type Call } from '../http/handle.ts';

@@ -16,7 +16,7 @@ import { jsonList } from '../http/json-slices.ts';
 import { PageCollector, instantKey, readPageRequest } from '../http/paging.ts';
 import { readSilence } from '../http/post-body.ts';
 import { filters, flag } from '../http/query.ts';
-import { endSilences, storeSilence, type SilenceCall } from './silence-changes.ts';
+import { endSilences, storeSilence, type SilenceCall } from '../common/silence-changes.ts';
 import type { Answer, HttpApiDeps, V2Route } from '../http/route.ts';
 import { inSlices } from '../http/slices.ts';
 

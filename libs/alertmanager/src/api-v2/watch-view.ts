@@ -16,9 +16,9 @@ import {
   type LabelSet,
   type Matcher,
 } from '@tocsin/model';
-import { isGroupVisible, visibleAlert, visibleSilence } from '../access/visible.ts';
-import { alertJson } from './alert-json.ts';
-import { statusOf } from './live-alerts.ts';
+import { isGroupVisible, visibleAlert, visibleSilence } from '../common/visible.ts';
+import { alertJson } from '../common/alert-json.ts';
+import { statusOf } from '../common/live-alerts.ts';
 import { parseFilter } from '../http/query.ts';
 import { silenceJson } from './silences-api.ts';
 

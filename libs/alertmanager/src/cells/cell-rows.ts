@@ -15,8 +15,8 @@ import { assert, messageOf } from '@tocsin/kernel';
 import type { Seams, SharedStateStore, StateKind, StateRow, StateStore, WallMs } from '@tocsin/kernel';
 import type { Placement, Tenant } from '@tocsin/model';
 import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
-import { RECENT_MS } from '../cluster-check/signs-of-life.ts';
-import { jsonOrUndefined } from '../json.ts';
+import { RECENT_MS } from '../common/signs-of-life.ts';
+import { jsonOrUndefined } from '../common/json.ts';
 
 type RowId = Pick<StateRow, 'tenant' | 'key'>;
 

@@ -41,7 +41,7 @@ import type { MissingMembers } from './missing-members.ts';
 import { PropagationHistory } from './propagation-history.ts';
 import { ReplicaLabels } from './replica-labels.ts';
 import { SeenSchedulers } from './seen-schedulers.ts';
-import { SignsOfLife } from './signs-of-life.ts';
+import { SignsOfLife } from '../common/signs-of-life.ts';
 import { countLetters, tenantReport, type CheckedTenant, type LetterCounts } from './tenant-reports.ts';
 
 /** What a replica knows about the processes that it talks to. */

@@ -10,7 +10,7 @@ import { counted, shortened, type TenantReport } from '@tocsin/cluster';
 import type { StateRow } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import { letterOfRow } from '../dead-letters/dead-letter.ts';
-import { lastDeliveries } from '../receiver-checks/last-deliveries.ts';
+import { lastDeliveries } from '../common/last-deliveries.ts';
 
 export interface CheckedTenant {
   readonly name: Tenant;

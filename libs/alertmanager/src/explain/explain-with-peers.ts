@@ -2,7 +2,7 @@
 import { getExplanation, type Explanation } from '@tocsin/api';
 import { AppError, isInScope } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
-import { withHiddenInhibitors } from '../access/hidden-inhibitors.ts';
+import { withHiddenInhibitors } from '../common/hidden-inhibitors.ts';
 import type { RouteDeps } from '../feature.ts';
 import type { Call } from '../http/handle.ts';
 import { askOthers, isFromPeer } from '../http/peers.ts';

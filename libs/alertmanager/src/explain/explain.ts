@@ -17,7 +17,7 @@ import type {
 } from '@tocsin/api';
 import { requireInScope, unexpected } from '@tocsin/kernel';
 import { iso, isoOrNull, isResolvedAt, msOf, type DecisionEvent, type ReceiverRef } from '@tocsin/model';
-import { withHiddenInhibitors } from '../access/hidden-inhibitors.ts';
+import { withHiddenInhibitors } from '../common/hidden-inhibitors.ts';
 import type { Call } from '../http/handle.ts';
 import { urgencyName } from '../http/urgency.ts';
 import { answerThen } from './answer-then.ts';

@@ -14,7 +14,7 @@ import {
   type Matcher,
   type MatcherMode,
 } from '@tocsin/model';
-import { isSuppressed, statusOf } from '../api-v2/live-alerts.ts';
+import { isSuppressed, statusOf } from '../common/live-alerts.ts';
 import { matcherIn, parseFilter, timeOf } from '../http/query.ts';
 import { sources } from './sources.ts';
 import { isEvent } from './history.ts';

@@ -8,7 +8,7 @@
 import { AppError, unexpected } from '@tocsin/kernel';
 import type { Instant } from '@tocsin/model';
 import { compareUtf8, decodeUtf8, encodeUtf8, isWellFormed } from '@tocsin/wire';
-import { jsonOrUndefined } from '../json.ts';
+import { jsonOrUndefined } from '../common/json.ts';
 import { decodeBase64Url, encodeBase64Url } from './base64url.ts';
 
 /** Maximum length of a sort key in UTF-16 units. Longer values are sorted by their beginning, so that a cursor fits into a URL. */

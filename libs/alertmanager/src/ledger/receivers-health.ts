@@ -9,7 +9,7 @@ import { iso } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import type { Call } from '../http/handle.ts';
 import { askOthers } from '../http/peers.ts';
-import { lastDeliveries, lastUnconfirmed } from '../receiver-checks/last-deliveries.ts';
+import { lastDeliveries, lastUnconfirmed } from '../common/last-deliveries.ts';
 import { histories } from './ledger.ts';
 
 export async function receiversHealth(

@@ -13,7 +13,7 @@ import {
   type WallMs,
 } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
-import { jsonOrUndefined } from '../json.ts';
+import { jsonOrUndefined } from '../common/json.ts';
 
 /** A crash loses the records of this period. */
 const COLLECT_MS = 2_000;

@@ -9,7 +9,7 @@ import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { SentNotification } from '@tocsin/api';
 import { isInScope, type LabelScope } from '@tocsin/kernel';
 import type { Fingerprint } from '@tocsin/model';
-import { visibleAlert } from '../access/visible.ts';
+import { visibleAlert } from '../common/visible.ts';
 import { histories } from './ledger.ts';
 
 type Scope = NonNullable<LabelScope>;

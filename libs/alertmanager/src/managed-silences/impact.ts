@@ -4,11 +4,11 @@ import type { getSilenceImpact, Input, SilenceImpact } from '@tocsin/api';
 import { isInScope, messageOf } from '@tocsin/kernel';
 import { instantOf, LabelSet, type Alert, type Matcher } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
-import { liveTest } from '../api-v2/live-alerts.ts';
+import { liveTest } from '../common/live-alerts.ts';
 import { withinWork } from '../http/query.ts';
 import { inSlices } from '../http/slices.ts';
 import { rankOf } from '../http/urgency.ts';
-import { silenceSettings, type SilenceCall } from '../api-v2/silence-changes.ts';
+import { silenceSettings, type SilenceCall } from '../common/silence-changes.ts';
 import { matcherSetOf } from './fields.ts';
 
 const LISTED_MAX = 20;

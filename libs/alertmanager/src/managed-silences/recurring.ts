@@ -16,7 +16,7 @@ import {
   silenceSettings,
   withAuthor,
   type SilenceCall,
-} from '../api-v2/silence-changes.ts';
+} from '../common/silence-changes.ts';
 import { shownMatcher } from '../api-v2/silences-api.ts';
 import { descriptionOf, matcherSetsOf } from './fields.ts';
 import { managedSilencesOf, RECURRING_MAX } from './managed-silences.ts';

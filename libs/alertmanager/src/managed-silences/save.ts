@@ -23,7 +23,7 @@ import {
   silenceSettings,
   withAuthor,
   type SilenceCall,
-} from '../api-v2/silence-changes.ts';
+} from '../common/silence-changes.ts';
 import {
   descriptionOf,
   durationMsOf,

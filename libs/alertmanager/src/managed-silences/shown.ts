@@ -5,7 +5,7 @@ import type { SilenceDetails, Ticket } from '@tocsin/api';
 import { iso } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
 import { isWellFormed } from '@tocsin/wire';
-import type { SilenceCall } from '../api-v2/silence-changes.ts';
+import type { SilenceCall } from '../common/silence-changes.ts';
 import { managedSilencesOf } from './managed-silences.ts';
 
 /** `hidden` has the number of alerts that each silence hides now, if the caller asked for it. */

@@ -23,7 +23,7 @@ import {
 import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { Timers, WallMs } from '@tocsin/kernel';
 import { isResolvedAt, msOf, type Alert, type Fingerprint } from '@tocsin/model';
-import { memberOf, type AlertQuery } from '../api-v2/alert-query.ts';
+import { memberOf, type AlertQuery } from '../common/alert-query.ts';
 import { inSlices } from '../http/slices.ts';
 import { rankOf } from '../http/urgency.ts';
 

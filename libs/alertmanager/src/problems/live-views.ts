@@ -1,7 +1,7 @@
 /** Shares a view between all who request the same alerts, and closes it when nobody does any more. */
 import type { AlertmanagerParts, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import { formatScope, type Cancel, type HttpRequest, type MonoMs } from '@tocsin/kernel';
-import { queryAlerts } from '../api-v2/alert-query.ts';
+import { queryAlerts } from '../common/alert-query.ts';
 import { LiveView } from './live-view.ts';
 
 const UNUSED_MS = 60_000;

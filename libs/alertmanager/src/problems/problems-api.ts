@@ -27,7 +27,7 @@ import { iso, msOf, type Alert } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import type { AckSource } from '../acks/per-problem.ts';
 import { ackOfProblem, isUnacknowledged } from '../acks/problem-acks.ts';
-import { summaryOf } from '../api-v2/alert-query.ts';
+import { summaryOf } from '../common/alert-query.ts';
 import type { Call } from '../http/handle.ts';
 import { rankOf, urgencyName } from '../http/urgency.ts';
 import { failureStates } from './failures.ts';

@@ -23,7 +23,7 @@ import { parseJson, readLabels } from '../http/post-body.ts';
 import type { HttpApiDeps } from '../http/route.ts';
 import { requireKnownDestinations } from '../routing/reading-secrets.ts';
 import { isRestrictedTenant, restrictedForTest } from '../routing/restricted-receivers.ts';
-import { recordOnDemand } from './last-deliveries.ts';
+import { recordOnDemand } from '../common/last-deliveries.ts';
 import { sendOnDemand, type OnDemandOutcome } from './send-aside.ts';
 
 /** Maximum number of messages per request. */

@@ -5,7 +5,7 @@
  */
 import { AppError, type RuleStore } from '@tocsin/kernel';
 import { goQuote, type Tenant } from '@tocsin/model';
-import { jsonOrUndefined } from '../json.ts';
+import { jsonOrUndefined } from '../common/json.ts';
 
 export interface RoutingNames {
   readonly receivers: readonly string[];

@@ -4,7 +4,7 @@ import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import { isInScope, type HttpRequest, type WallMs } from '@tocsin/kernel';
 import type { Alert } from '@tocsin/model';
 import { alertJson } from './alert-json.ts';
-import { receiverNamed, receiversByName, stateFilter } from './alerts-api.ts';
+import { receiverNamed, receiversByName, stateFilter } from '../api-v2/alerts-api.ts';
 import { liveAlerts, liveTest, statusOf, type Status } from './live-alerts.ts';
 import { suppressionFilter } from './suppression-filter.ts';
 import { filters, flag, last, receiverFilter } from '../http/query.ts';

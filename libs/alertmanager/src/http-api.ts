@@ -1,8 +1,8 @@
 /**
- * @module alertmanager/http/http-api
+ * @module alertmanager/http-api
  *
- * All HTTP requests to an alertmanager: API v2 (`v2-routes.ts`), health, reload and Grafana's paths
- * (`other-routes.ts`), and the console (`console/`). Paths come without the route prefix.
+ * All HTTP requests to an alertmanager: API v2 (`http/v2-routes.ts`), health, reload and Grafana's paths
+ * (`http/other-routes.ts`), and the console (`console/`). Paths come without the route prefix.
  */
 import {
   AppError,
@@ -17,16 +17,16 @@ import {
   type RouteFinder,
 } from '@tocsin/kernel';
 import { sharePatternBudget } from '@tocsin/model';
-import { consoleHandler, type ConsoleFiles } from '../console/console.ts';
-import { redirectToGrafana } from '../console/grafana-links.ts';
-import type { Feature, RouteDeps } from '../feature.ts';
-import { fromMimirLayout, pathBeforeBody } from '../routing/mimir-api.ts';
-import { Malformed, refusalOf, refused, text } from './answer.ts';
-import { cleanPath } from './clean-path.ts';
-import { corsHeaders, isCorsRequest, isOpenToOtherOrigins, preflightOf } from './cors.ts';
-import { otherApi, otherRouter } from './other-routes.ts';
-import type { Answer } from './route.ts';
-import { v2Api, v2Router } from './v2-routes.ts';
+import { consoleHandler, type ConsoleFiles } from './console/console.ts';
+import { redirectToGrafana } from './console/grafana-links.ts';
+import type { Feature, RouteDeps } from './feature.ts';
+import { fromMimirLayout, pathBeforeBody } from './routing/mimir-api.ts';
+import { Malformed, refusalOf, refused, text } from './http/answer.ts';
+import { cleanPath } from './http/clean-path.ts';
+import { corsHeaders, isCorsRequest, isOpenToOtherOrigins, preflightOf } from './http/cors.ts';
+import { otherApi, otherRouter } from './http/other-routes.ts';
+import type { Answer } from './http/route.ts';
+import { v2Api, v2Router } from './http/v2-routes.ts';
 
 export function httpApi(
   deps: RouteDeps,

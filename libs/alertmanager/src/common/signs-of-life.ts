@@ -9,7 +9,7 @@
 import type { ClusterPort, DatabaseReplica } from '@tocsin/cluster';
 import type { StateRow, StateStore, WallMs } from '@tocsin/kernel';
 import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
-import { jsonOrUndefined } from '../json.ts';
+import { jsonOrUndefined } from './json.ts';
 
 /** When the row of a dead replica is deleted. */
 const ROW_LIFETIME_MS = 600_000;

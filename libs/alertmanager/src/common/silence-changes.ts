@@ -1,5 +1,5 @@
 /**
- * @module alertmanager/api-v2/silence-changes
+ * @module alertmanager/common/silence-changes
  *
  * Every change of a silence by a caller goes through this module: API v2 and Tocsin's own routes.
  * It applies the scope of the caller, the policy and the limits, and describes the change for the audit trail. Of
