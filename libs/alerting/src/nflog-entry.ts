@@ -21,8 +21,6 @@ export interface NflogEntry {
 
 /** The mark is among the data of the receiver, because Prometheus Alertmanager accepts any key there. */
 const UNCONFIRMED_KEY = 'tocsinUnconfirmed';
-/** The key of the times at which the alerts of an entry have ended (ADR 112). */
-export const ENDS_KEY = 'tocsinEnds';
 
 /** Whether the message of an entry may not have arrived (ADR 124). */
 export const isUnconfirmedEntry = ({ receiverData }: NflogEntry): boolean =>
@@ -34,7 +32,7 @@ export const markedUnconfirmed = (data: ReceiverData): ReceiverData => new Map(d
 export const integrationDataOf = (entry: NflogEntry | undefined): ReceiverData =>
   entry === undefined || entry.receiverData.size === 0
     ? NO_DATA
-    : new Map([...entry.receiverData].filter(([key]) => key !== UNCONFIRMED_KEY && key !== ENDS_KEY));
+    : new Map([...entry.receiverData].filter(([key]) => key !== UNCONFIRMED_KEY));
 const NO_DATA: ReceiverData = new Map();
 
 /** Shorter lists are searched. */

@@ -137,7 +137,6 @@ export class TenantAlertmanager {
       changeTime: () => deps.exchange.changeTime(),
       onChange: (alert) => deps.exchange.announce(tenant, alert),
       onAlert: (alert) => this.#onAlert(alert),
-      onReadLate: (alert, unreadSince) => this.dispatcher.repeatFlushes(alert, unreadSince),
     });
     const { alerts, destinations, log, records } = this;
     this.#state = {

@@ -57,63 +57,6 @@ it('waits for the repeat of an alert that timed out during a pause, and ends one
     expect(notified(cluster.universe, 'Abandoned')).toEqual(['firing', 'resolved']);
   }));
 
-it('does not take a repeat that has expired in the socket for an end', () =>
-  afterPause(['DiskFull'], async (cluster) => {
-    await post(cluster, [0], 'DiskFull', -50_000);
-    await cluster.run(90_000);
-    expect(notified(cluster.universe)).toEqual(['firing']);
-  }));
-
-it.each([
-  ['with 4 seconds left', 4_000, [4_000]],
-  ['at the moment of its end', 9_000, [0]],
-  ['after a later repeat', 7_000, [7_500, 2_000]],
-])('does not take a repeat for an end if it is read %s', (_, pauseMs, leftMs) =>
-  withCluster(ALONE, async (cluster) => {
-    void cluster.at(0).reload(configurationWith('', 1_000));
-    for (let round = 0; round < 3; round++) {
-      await post(cluster, [0], 'DiskFull', 8_000);
-      await cluster.run(round < 2 ? 2_000 : 0);
-    }
-    await pause(cluster, 0, pauseMs);
-    for (const each of leftMs) await post(cluster, [0], 'DiskFull', each);
-    await cluster.run(7_000);
-    expect(notified(cluster.universe)).toEqual(['firing']);
-  }),
-);
-
-it('does not take a repeat for an end if it has waited through two pauses', () =>
-  afterPause(['DiskFull'], async (cluster) => {
-    await pause(cluster, 0, 100_000);
-    await post(cluster, [0], 'DiskFull', -150_000);
-    await cluster.run(90_000);
-    expect(notified(cluster.universe)).toEqual(['firing']);
-  }));
-
-it('does not take a repeat for an end if it has waited through many short pauses', () =>
-  withCluster(ALONE, async (cluster) => {
-    await post(cluster, [0], 'DiskFull', 8_000);
-    for (let round = 0; round < 10; round++) await pause(cluster, 0, 5_000);
-    await post(cluster, [0], 'DiskFull', -40_000);
-    await cluster.run(90_000);
-    expect(notified(cluster.universe)).toEqual(['firing']);
-  }));
-
-it.each([
-  ['keeps an alert firing whose repeat has waited through minutes of pauses', 1, ['firing']],
-  ['ends such an alert when its sender repeats the same end', 2, ['firing', 'resolved']],
-])('%s', (_, times, expected) =>
-  withCluster(ALONE, async (cluster) => {
-    await post(cluster, [0], 'DiskFull', 20_000);
-    await cluster.run(10_000);
-    const endsAt = cluster.now + 20_000;
-    for (let round = 0; round < 40; round++) await pause(cluster, 0, 5_000);
-    for (let count = 0; count < times; count++) await post(cluster, [0], 'DiskFull', endsAt - cluster.now);
-    await cluster.run(90_000);
-    expect(notified(cluster.universe)).toEqual(expected);
-  }),
-);
-
 it('does not take the end that a peer knows for a stated one if it is close to the last repeat', () =>
   withCluster(ALONE, async (cluster) => {
     await post(cluster, [0], 'DiskFull', 6_000);
@@ -121,18 +64,6 @@ it('does not take the end that a peer knows for a stated one if it is close to t
     for (const alert of alerts.alerts()) alerts.peers.moveEnd(alert.labels.fingerprint, 4_000);
     await cluster.run(1_000);
     await pause(cluster, 0, 30_000);
-    await cluster.run(90_000);
-    expect(notified(cluster.universe)).toEqual(['firing']);
-  }));
-
-it('does not end an alert by joining two firing copies with little time left', () =>
-  withCluster(ALONE, async (cluster) => {
-    await pause(cluster, 0, 30_000);
-    await post(cluster, [0], 'DiskFull', 1_000);
-    const { alerts } = cluster.at(0).tenant;
-    const times = { updatedAt: instantOf(cluster.now - 4_000), endsAt: instantOf(cluster.now + 4_000) };
-    for (const alert of alerts.alerts())
-      alerts.peers.takeCopy({ alert: { ...alert, ...times, isTimeout: false }, changedAt: 0, resendMs: 0 });
     await cluster.run(90_000);
     expect(notified(cluster.universe)).toEqual(['firing']);
   }));

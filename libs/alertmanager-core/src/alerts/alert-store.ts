@@ -15,7 +15,6 @@ import {
 } from '@tocsin/alerting';
 import { AppError, type GroupCommitter, type MonoMs, type Seams, type WallMs } from '@tocsin/kernel';
 import {
-  compareInstants,
   LabelSet,
   isResolvedAt,
   msOf,
@@ -35,11 +34,10 @@ import type { ClusterClock } from '../clocks/cluster-clock.ts';
 import { afterStep, inDispute, isAsSent, sinceReceipt } from '../clocks/sent-ends.ts';
 import { WrongSenders } from '../clocks/wrong-senders.ts';
 import type { Emit } from '../emit.ts';
-import { validMsOf, Held, type HeldAlert } from './held-alert.ts';
+import { Held, type HeldAlert } from './held-alert.ts';
 import type { Report } from '../hooks.ts';
 import { alertnameOf, bytesOfAlert, type LeftOut, type MemoryAccount } from '../memory/alert-memory.ts';
 import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
-import { isOvertaken } from './late-messages.ts';
 import { OutageCopies } from './outage-copies.ts';
 import { PeerCopies } from './peer-copies.ts';
 import { isPostponed, PostponedTimeouts, statedOf } from './postponed-timeouts.ts';
@@ -62,11 +60,6 @@ const NO_MEMORY = new AppError(
 const NO_MEMORY_EXPLAINED_MAX = 64;
 /** The sender of alerts that this process creates. */
 const OWN_SENDER = 'alertmanager';
-
-/** Whether the held alert has ended, or would have ended before the incoming one started if it were not postponed. */
-const isOverBefore = (held: Alert, { startsAt, endsAt }: Alert, now: WallMs): boolean =>
-  isResolvedAt(held, now) ||
-  (compareInstants(statedOf(held).endsAt, startsAt) < 0 && compareInstants(startsAt, endsAt) < 0);
 
 interface Rejection {
   readonly index: number;
@@ -114,8 +107,6 @@ interface Deps extends Seams {
   readonly onChange: (alert: Alert) => void;
   /** Called for each stored alert. */
   readonly onAlert: (alert: Alert) => void;
-  /** Called after `onAlert` if a new alert has expired in a request that may have waited since `unreadSince`. */
-  readonly onReadLate: (alert: Alert, unreadSince: WallMs) => void;
 }
 
 export class AlertStore {
@@ -310,14 +301,13 @@ export class AlertStore {
     now: WallMs,
     dispute: ClusterClock['dispute'],
   ): Alert {
-    const { unreadSince } = this.timeouts;
     let held = known?.held instanceof Held ? known.held : this.#held.get(written.labels.fingerprint);
     const isEndCertain = sentAt !== undefined || sender === OWN_SENDER;
     let posted = written;
     if (sentAt !== undefined) posted = sinceReceipt(written, sentAt, held);
     else if (dispute !== undefined && !isEndCertain) posted = inDispute(written, dispute, held);
     // After a pause, requests are old, which looks like a clock that is behind.
-    if (unreadSince === undefined) {
+    if (this.timeouts.recoveryMs === 0) {
       if (sentAt !== undefined) this.wrongSenders.onScheduler(sender, written, sentAt);
       else if (held !== undefined) this.wrongSenders.onRepeat(sender, posted, held);
     }
@@ -325,88 +315,34 @@ export class AlertStore {
     if (held !== undefined && !isEndCertain && dispute === undefined && this.restored.keep(held, posted, now))
       return held.alert;
     if (held !== undefined && this.#outageCopies.isOutdated(posted, held)) return held.alert;
-    if (held !== undefined && unreadSince !== undefined && sender !== OWN_SENDER && dispute === undefined) {
-      const message = { written, isEnd: isEndedBySender(posted), unreadSince };
-      if (isOvertaken(message, held)) return held.alert;
-    }
     // The sender gets no error. To it, the alert looks accepted.
     if (!this.#deps.limit.admits(posted, held !== undefined, now)) return posted;
-    const incoming = isEndCertain ? posted : this.timeouts.asSent(posted, held, unreadSince, now);
-    if (incoming === undefined) return held?.alert ?? posted;
-    const isInDoubt = incoming !== posted;
-    const isNewAndLate = isInDoubt && (held === undefined || isOverBefore(held.alert, incoming, now));
     const isNew = held === undefined;
     let isChange = true;
-    let mayPrecedeEnd = false;
-    if (held === undefined) {
-      held = this.#add(incoming, sender, known !== undefined);
-      if (isInDoubt) held.alert = this.timeouts.apply(incoming, now);
-    } else {
+    if (held === undefined) held = this.#add(posted, sender, known !== undefined);
+    else {
       const before = held.alert;
       this.restored.confirm(before);
       held.isEndGuessed = false;
-      // A timestamp after its end would turn a new episode that has expired in the socket into a reported end.
-      const isLateEpisode = isNewAndLate && compareInstants(incoming.endsAt, before.endsAt) > 0;
-      held.alert = mergeAlert(before, isLateEpisode ? incoming : stampedAfter(before, incoming), now);
+      held.alert = mergeAlert(before, stampedAfter(before, posted), now);
       this.#chargeChange(held, before);
-      if (isInDoubt) held.alert = this.timeouts.apply(held.alert, now);
-      // A request that has waited has lost a part of its validity.
-      else if (!isEndedBySender(incoming))
-        held.validMs = Math.max(validMsOf(incoming), unreadSince === undefined ? 0 : held.validMs);
-      // After a restart, an expired alert is only notified if it counts as sent once.
-      if (isNewAndLate) held.resendMs = 0;
-      else if (!isInDoubt) held.resendMs = Math.max(0, now - msOf(before.updatedAt));
-      mayPrecedeEnd = isEndedBySender(before) && compareInstants(incoming.startsAt, before.endsAt) < 0;
+      held.resendMs = Math.max(0, now - msOf(before.updatedAt));
       isChange =
         this.#explainChange(before, held.alert, now) ||
         isEndedBySender(before) !== isEndedBySender(held.alert);
     }
     held.sentEnd = written.isTimeout || sender === OWN_SENDER ? undefined : written.endsAt;
-    held.sentBetween =
-      sender === OWN_SENDER || unreadSince === undefined
-        ? undefined
-        : this.#sentBetween(incoming, held.alert, sentAt, unreadSince, now);
-    held.doubtedEnd = isNewAndLate ? { alert: posted, sentAfter: held.sentBetween?.[0] ?? now } : undefined;
     if (isChange) {
-      // A request that has waited must overrule neither what a peer has received meanwhile, nor an end that overtook it.
-      const changedAt = this.#deps.changeTime() - Math.floor(now - (held.sentBetween?.[0] ?? now));
-      const mayGoBack = mayPrecedeEnd && held.sentBetween !== undefined;
-      held.changedAt = mayGoBack ? changedAt : Math.max(changedAt, held.changedAt + 1);
+      held.changedAt = Math.max(this.#deps.changeTime(), held.changedAt + 1);
       this.#deps.onChange(held.alert);
     }
     if (known !== undefined && held.known === undefined) {
       held.known = known;
       this.texts.keep(known, held);
     }
-    if (isNewAndLate) this.writer.storeSoon(held);
-    else this.writer.storeIfWorth(held, now);
+    this.writer.storeIfWorth(held, now);
     this.#dispatch(held, isNew);
-    if (isNewAndLate) this.#deps.onReadLate(held.alert, unreadSince ?? now);
     return held.alert;
-  }
-
-  #sentBetween(
-    incoming: Alert,
-    merged: Alert,
-    sentAt: Instant | undefined,
-    unreadSince: WallMs,
-    now: WallMs,
-  ): Held['sentBetween'] {
-    const [start, end] = [msOf(incoming.startsAt), msOf(incoming.endsAt)];
-    if (isEndedBySender(merged)) return [Math.min(now, Math.max(unreadSince, end)), now, end];
-    const earliest = Math.min(now, end <= unreadSince ? start : Math.max(unreadSince, start));
-    // A scheduler gives each episode its own start, so nothing needs to be concluded from the end.
-    return [earliest, sentAt === undefined ? now : earliest, msOf(statedOf(merged).endsAt)];
-  }
-
-  /** See `Held.sentAt`. An alert that is not held counts as just sent. */
-  sentAt(fingerprint: Fingerprint, validMs: number): WallMs {
-    return this.#held.get(fingerprint)?.sentAt(validMs) ?? this.#deps.clock.wall();
-  }
-
-  /** Whether the last message about the alert was read after a pause. */
-  mayHaveWaited(fingerprint: Fingerprint): boolean {
-    return this.#held.get(fingerprint)?.sentBetween !== undefined;
   }
 
   /** A group needs several times the memory of an alert, so a reserve also pays for the groups of its alerts. */
@@ -584,7 +520,7 @@ export class AlertStore {
     for (const held of this.#held.values()) {
       const { fingerprint } = held.alert.labels;
       if (!isResolvedAt(held.alert, now) || isNeeded(fingerprint)) continue;
-      if (this.#outageCopies.areExpected(held, now) || this.timeouts.mayBeUnread(held.alert)) continue;
+      if (this.#outageCopies.areExpected(held, now)) continue;
       this.#held.delete(fingerprint);
       this.writer.forget(held);
       this.restored.confirm(held.alert);

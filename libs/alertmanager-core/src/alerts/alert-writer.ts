@@ -70,7 +70,7 @@ export class AlertWriter {
       isPostponed(held.alert) && held.stored !== undefined
         ? undefined
         : worthStoring(held.stored, held.isStoredOver, held.alert, now);
-    if (worth === 'soon') this.storeSoon(held);
+    if (worth === 'soon') this.#storeSoon(held);
     if (worth !== 'sometime') return;
     this.#lagging.add(held);
     this.#cancelLagging ??= this.#deps.timers.after(1_000, () => this.#writeLagging());
@@ -87,15 +87,14 @@ export class AlertWriter {
     let left = this.#laggingPace;
     for (const held of this.#lagging) {
       if (left-- <= 0) break;
-      this.storeSoon(held);
+      this.#storeSoon(held);
     }
     const isDone = this.#lagging.size === 0;
     if (isDone) this.#laggingPace = ENDS_A_SECOND_MIN;
     this.#cancelLagging = isDone ? undefined : this.#deps.timers.after(1_000, () => this.#writeLagging());
   }
 
-  /** Stores the alert even if its timeout is postponed. */
-  storeSoon(held: Held): void {
+  #storeSoon(held: Held): void {
     if (this.#dirty.has(held)) return;
     this.#lagging.delete(held);
     this.#dirty.set(held, this.#deps.clock.mono());

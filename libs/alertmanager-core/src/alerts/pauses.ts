@@ -31,7 +31,6 @@ export class Pauses {
   #tickedAt: MonoMs | undefined;
   /** The pauses whose requests may still be unread, oldest first. */
   readonly #unread: { readonly startedAt: MonoMs; readonly readAt: MonoMs }[] = [];
-  #pausingSince: MonoMs | undefined;
   #resumedAt: MonoMs = -Infinity;
 
   /** @param onLate Is called once for each late tick, also if the delay is too short for a pause. */
@@ -44,11 +43,6 @@ export class Pauses {
   get waitedMs(): number {
     const first = this.#unread[0];
     return first === undefined ? 0 : this.#clock.mono() - first.startedAt;
-  }
-
-  /** The start of the first of the pauses that have followed each other until now. */
-  get pausingSince(): MonoMs | undefined {
-    return this.#pausingSince;
   }
 
   /** Whether a pause has just ended. A timer that has fired since then may have come before an answer that is waiting. */
@@ -72,7 +66,6 @@ export class Pauses {
       this.#tickedAt = now;
       if (lateMs > PAUSE_MS) {
         this.#unread.push({ startedAt: now - sinceTickMs, readAt: now + Math.min(lateMs, BACKLOG_MAX_MS) });
-        this.#pausingSince ??= now - sinceTickMs;
         this.#resumedAt = now;
       }
       this.#onLate(lateMs);
@@ -85,7 +78,6 @@ export class Pauses {
     const pauses = this.#unread;
     if (pauses.every(({ readAt }) => now > readAt)) {
       pauses.length = 0;
-      this.#pausingSince = undefined;
     }
     while (pauses.length > STARVED_PAUSES && now > (pauses[0]?.readAt ?? now) + STARVED_MS) pauses.shift();
   }

@@ -1,10 +1,9 @@
 /** What a tenant offers other replicas of its alerts, and how it takes theirs. `AlertExchange` decides when. */
 import { isEndedBySender, joinCopies } from '@tocsin/alerting';
 import { AppError, type Seams, type WallMs } from '@tocsin/kernel';
-import { addMs, compareInstants, instantOf, msOf, type Alert, type Fingerprint } from '@tocsin/model';
+import { addMs, instantOf, type Alert, type Fingerprint } from '@tocsin/model';
 import type { AlertnameLimit } from './alertname-limit.ts';
 import type { AlertCopy, HeldCopy } from '../replication/alert-copy.ts';
-import { confirmsEnd } from './late-messages.ts';
 import { isPostponed, type PostponedTimeouts, statedOf } from './postponed-timeouts.ts';
 import type { RefusedAlerts } from './refused-alerts.ts';
 import type { Held, HeldAlert } from './held-alert.ts';
@@ -21,14 +20,12 @@ interface Deps extends Pick<Seams, 'clock'> {
   readonly timeouts: PostponedTimeouts<HeldAlert>;
   readonly writer: AlertWriter;
   readonly limit: AlertnameLimit;
-  readonly changeTime: () => number;
   readonly refused: RefusedAlerts;
   readonly add: (alert: Alert) => Held;
   readonly chargeChange: (held: Held, before: Alert) => void;
   readonly explainChange: (before: Alert, after: Alert, now: WallMs) => void;
   readonly dispatch: (held: Held, isNew: boolean) => void;
   readonly onAlert: (alert: Alert) => void;
-  readonly onChange: (alert: Alert) => void;
 }
 
 export class PeerCopies {
@@ -66,9 +63,8 @@ export class PeerCopies {
    * Stores an alert that another replica has received. Returns false if it is not new. Throws AppError
    * `limit`.
    */
-  takeCopy(given: AlertCopy): boolean {
+  takeCopy(copy: AlertCopy): boolean {
     const now = this.#deps.clock.wall();
-    const copy = this.#confirmedEnd(given, now) ?? given;
     const { fingerprint } = copy.alert.labels;
     const { lateForMs } = copy;
     let held = this.#deps.held.get(fingerprint);
@@ -90,7 +86,6 @@ export class PeerCopies {
           : this.#deps.timeouts.adopt(held.alert, now, lateForMs);
       held.changedAt = copy.changedAt;
     } else {
-      if (isEndedBySender(copy.alert)) this.#dateLateChange(held, copy, now);
       const before = held.alert;
       // The end of a restored alert is only assumed, so the stored version is compared.
       const { restored } = this.#deps.restored.of(before) ?? {};
@@ -99,7 +94,6 @@ export class PeerCopies {
       if (alert === stated || alert === restored?.alert) return false;
       this.#deps.restored.confirm(before);
       held.isEndGuessed = false;
-      held.sentBetween = undefined;
       const isSame = alert.annotations.equals(before.annotations);
       const annotations = isSame ? before.annotations : alert.annotations.compact();
       const joined = { ...alert, labels: before.labels, annotations };
@@ -107,41 +101,11 @@ export class PeerCopies {
       this.#deps.chargeChange(held, before);
       held.changedAt = changedAt;
       this.#deps.explainChange(before, held.alert, now);
-      // The peers do not have this end yet, and would notify the alert again.
-      if (copy !== given) this.#deps.onChange(held.alert);
     }
     held.resendMs ||= copy.resendMs;
-    held.validMs = copy.validMs || held.validMs;
     this.#deps.writer.storeIfWorth(held, now);
     this.#deps.dispatch(held, isNew);
     return true;
-  }
-
-  /** Whether the alert only fires because its end is in doubt. Then it needs the copy of a peer, not only its later end. */
-  isEndInDoubt(fingerprint: Fingerprint): boolean {
-    const held = this.#deps.held.get(fingerprint);
-    return held?.doubtedEnd !== undefined && isPostponed(held.alert);
-  }
-
-  /** Returns the end in doubt as a change that follows the copy, if the copy confirms it. */
-  #confirmedEnd(copy: AlertCopy, now: WallMs): AlertCopy | undefined {
-    const held = this.#deps.held.get(copy.alert.labels.fingerprint);
-    if (held?.doubtedEnd === undefined || !confirmsEnd(copy.alert, held.doubtedEnd, now)) return undefined;
-    const { alert } = held.doubtedEnd;
-    held.doubtedEnd = undefined;
-    const endedAt = this.#deps.changeTime() - Math.floor(Math.max(0, now - msOf(alert.endsAt)));
-    const changedAt = Math.max(endedAt, held.changedAt + 1, copy.changedAt + 1);
-    return { alert, changedAt, resendMs: copy.resendMs };
-  }
-
-  /** A request that has waited counts from the earliest possible time, until the end of a peer shows a later one. */
-  #dateLateChange(held: Held, { alert: ended, changedAt, validMs = 0 }: AlertCopy, now: WallMs): void {
-    if (held.sentBetween === undefined || isEndedBySender(held.alert)) return;
-    const { startsAt } = held.alert;
-    const isNewEpisode =
-      compareInstants(ended.startsAt, startsAt) < 0 && compareInstants(ended.endsAt, startsAt) <= 0;
-    const sentAt = this.#deps.changeTime() - Math.floor(now - held.sentAt(validMs));
-    held.changedAt = Math.max(held.changedAt, isNewEpisode ? changedAt + 1 : sentAt);
   }
 
   /**

@@ -9,10 +9,6 @@
  * Groups, inhibitions and the API all see that copy. Any message about the alert replaces it. When repeats are on time
  * again and none has come, the alert gets its stated end back.
  *
- * A request that has waited during a pause may also look like an end, because its alert has expired meanwhile. The HTTP
- * API does not say when it was sent. If in doubt, it counts as a firing alert that times out at that end (`asSent`), so
- * the same postponement applies, and people are notified of it even if it is new.
- *
  * With cells, repeats also count as late while senders may reach only another cell (`Hosting.mayMissRepeats`).
  *
  * Invariants
@@ -21,11 +17,11 @@
  *    the alert also learns for how long repeats may still be late, and postpones the timeout itself.
  *  - `check` is called before each decision, because a timer that is due runs before input is read.
  *
- * Why: docs/adr/0107-late-repeats-do-not-end-alerts.md, docs/adr/0112-late-requests-and-lacking-peers.md
+ * Why: docs/adr/0107-late-repeats-do-not-end-alerts.md
  */
-import { CLOCK_TOLERANCE_MS, isEndedBySender } from '@tocsin/alerting';
+import { isEndedBySender } from '@tocsin/alerting';
 import type { MonoMs, Seams, WallMs } from '@tocsin/kernel';
-import { addMs, instantOf, msOf, type Alert, type LabelSet } from '@tocsin/model';
+import { addMs, msOf, type Alert, type LabelSet } from '@tocsin/model';
 import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
 import { Pauses, TICK_MS } from './pauses.ts';
 
@@ -107,12 +103,6 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
     return Math.max(0, Math.ceil(until - this.#deps.clock.mono()));
   }
 
-  /** The earliest time at which a request that is read now may have been sent. Undefined without a recent pause. */
-  get unreadSince(): WallMs | undefined {
-    const { waitedMs } = this.#pauses;
-    return waitedMs > 0 ? this.#deps.clock.wall() - waitedMs : undefined;
-  }
-
   tick(): void {
     this.check();
     this.#pauses.tick();
@@ -169,51 +159,6 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
   /** Keeps this version of an alert from being postponed, because people were notified of its end. */
   confirmEnd(alert: Alert): void {
     this.#confirmedEnds.add(alert);
-  }
-
-  /**
-   * Whether the alert has started since this process began to pause, so that its first request may have waited until
-   * now. The store must keep such an alert after its end, or a repeated end would look like that request.
-   */
-  mayBeUnread({ startsAt, endsAt }: Alert): boolean {
-    const { pausingSince } = this.#pauses;
-    if (pausingSince === undefined) return false;
-    const { clock } = this.#deps;
-    const [start, end, now] = [msOf(startsAt), msOf(endsAt), clock.wall()];
-    return start > now - (clock.mono() - pausingSince) && start < end && end > now - POSTPONED_MAX_MS;
-  }
-
-  /**
-   * Returns `incoming` itself, unless it looks like an end but may have been firing when it was sent. Then the result
-   * times out at that end, or is undefined if it adds nothing to the held alert.
-   *
-   * @param held `validMs` is how long its sender lets the alert last.
-   */
-  asSent(
-    incoming: Alert,
-    held: { readonly alert: Alert; readonly validMs: number } | undefined,
-    unreadSince: WallMs | undefined,
-    now: WallMs,
-  ): Alert | undefined {
-    const [start, end] = [msOf(incoming.startsAt), msOf(incoming.endsAt)];
-    if (unreadSince === undefined || incoming.isTimeout || end > now + CLOCK_TOLERANCE_MS) return incoming;
-    if (this.#deps.isExempt(incoming.labels)) return incoming;
-    const heldEnd = held === undefined ? -Infinity : msOf(statedOf(held.alert).endsAt);
-    // Only a repeat moves the end forward, however long it has waited. A sender that means an end sends it again.
-    const isExtension = held !== undefined && isPostponed(held.alert) && end > heldEnd;
-    if (held === undefined || (start > heldEnd && start < end)) {
-      if (end <= unreadSince && !isExtension && !this.mayBeUnread(incoming)) return incoming;
-    } else if (!isExtension) {
-      // A repeat is sent after the start and would last longer. Only half of its time counts, because senders have queues.
-      if (end <= Math.max(unreadSince, start < end ? start : 0) + held.validMs / 2) return incoming;
-      const isEnded = isEndedBySender(statedOf(held.alert));
-      if (isEnded && end <= heldEnd) return incoming;
-      // An end that is a few seconds away would let the alert fire again until then.
-      if (isEnded && held.validMs <= CLOCK_TOLERANCE_MS) return undefined;
-      // A request that was sent after a reported end lasts for the whole validity beyond it.
-      if (end <= heldEnd + (isEnded ? held.validMs : 0)) return undefined;
-    }
-    return { ...incoming, isTimeout: true, updatedAt: instantOf(Math.min(now, end - 1)) };
   }
 
   #search(): void {

@@ -51,8 +51,6 @@ import { about, type CoveredUntil } from '../notification/flush-context.ts';
 
 /** Cost of a flush in addition to its alerts. */
 const FLUSH_COST = 10;
-/** A flush is repeated after this time, so that it includes the other requests that have waited. */
-const REPEAT_FLUSH_MS = 1_000;
 
 /** Runs one flush. Never rejects. Resolved alerts may leave the group only if everything was sent. */
 type Flush = (group: Group, alerts: readonly FlushAlert[], now: WallMs) => Promise<CoveredUntil>;
@@ -76,8 +74,6 @@ interface ScheduledGroup {
   isEnding: boolean;
   /** When a tick fell due during the flush. */
   tickAt: MonoMs | undefined;
-  /** When the last tick was due; -Infinity if there was none, or if its flush was repeated. */
-  lastDueAt: WallMs;
   /** Set after a restart or reload: a time at which the old schedule fires. The next tick continues from it. */
   scheduleAt: WallMs | undefined;
   /**
@@ -379,7 +375,6 @@ export class Dispatcher {
       currentFlush: undefined,
       isEnding: false,
       tickAt: undefined,
-      lastDueAt: -Infinity,
       scheduleAt: restored?.nextTickMs,
       resumesUntil: isResuming && restored?.isOverdue === false ? restored.nextTickMs : -Infinity,
       memberships: [],
@@ -438,23 +433,10 @@ export class Dispatcher {
     this.#arm(runner, now + ms, now);
   }
 
-  /**
-   * Flushes the groups of an alert again whose last tick was due since `unreadSince`. After a pause, timers run before
-   * requests are read, so that flush lacked the alert, and the next one may come too late. Each tick is repeated once.
-   */
-  repeatFlushes({ labels }: Alert, unreadSince: WallMs): void {
-    for (const runner of this.#memberships.get(labels.fingerprint)?.runners ?? []) {
-      if (runner.lastDueAt < unreadSince) continue;
-      runner.lastDueAt = -Infinity;
-      this.#deps.timers.after(REPEAT_FLUSH_MS, () => this.flushNow(runner.group));
-    }
-  }
-
   #tick(runner: ScheduledGroup): void {
     const { group } = runner;
     const now = this.#deps.clock.wall();
-    runner.lastDueAt = Math.min(now, group.nextFlushAt);
-    if (runner.currentFlush === undefined) group.dueAt ??= runner.lastDueAt;
+    if (runner.currentFlush === undefined) group.dueAt ??= Math.min(now, group.nextFlushAt);
     const interval = group.route.groupIntervalMs;
     const next =
       runner.scheduleAt === undefined

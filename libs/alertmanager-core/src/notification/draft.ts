@@ -38,13 +38,7 @@ import { withForgottenEnds } from './forgotten-alerts.ts';
 import type { PartialDeliveries } from './partial-deliveries.ts';
 import type { ReceiversClient } from './receivers-client.ts';
 import { contentFor, labelsOf, MESSAGE_LIMIT, noticeOfOmitted, shorten } from './shorten.ts';
-import {
-  lackingAlerts,
-  leaveEndToPeer,
-  outdatedEnds,
-  withoutNotifiedEnds,
-  type LateAlertDeps,
-} from './uncertain-alerts.ts';
+import { lackingAlerts, leaveEndToPeer, withoutNotifiedTimeouts } from './uncertain-alerts.ts';
 
 /**
  * Minimum time for an attempt, even at the end of a flush. An interrupted attempt may have arrived and would
@@ -52,7 +46,7 @@ import {
  */
 const ATTEMPT_MS_MIN = 5_000;
 
-export interface DraftDeps extends LateAlertDeps {
+export interface DraftDeps {
   readonly tenant: Tenant;
   readonly clock: Clock;
   readonly emit: Emit;
@@ -64,6 +58,8 @@ export interface DraftDeps extends LateAlertDeps {
   readonly routeLabels: RouteLabels;
   /** Undefined without `--notifications.once`. */
   readonly earlierRoutes: EarlierRoutes | undefined;
+  /** Whether this replica wrote the entry. */
+  readonly isOwnEntry: (entry: NflogEntry) => boolean;
   /** Whether a restored alert is past its stored end and has not been sent again. */
   readonly isOutdated: (hash: AlertHash) => boolean;
   /** Whether this replica has only a part of the alerts, so that a missing one may still be firing. */
@@ -112,10 +108,9 @@ export class Draft {
     const { group, now } = context;
     const entry = deps.log.entryOf(group.key, loggedAs);
     const escalation = context.escalation?.(batch, entry, integration);
-    const known =
-      escalation?.alerts ?? withoutNotifiedEnds(deps, alertsFor(deps, pending, batch, entry), entry);
-    const outdated = outdatedEnds(deps, known, entry);
-    const all = outdated === undefined ? known : known.filter((each) => !outdated.has(each));
+    const all =
+      escalation?.alerts ??
+      withoutNotifiedTimeouts(alertsFor(deps, pending, batch, entry), entry, deps.isOwnEntry);
     const damped = group.route.resolveDelayMs === undefined ? undefined : splitDelayed(all, entry);
     const alerts = damped?.shown ?? all;
     const hold = deps.hooks.holdsRepeat(alerts);
@@ -131,8 +126,6 @@ export class Draft {
     this.entry = entry;
     // Without `send_resolved`, nobody is notified of an end, and an outdated entry would suppress a new alert.
     this.lacking = integration.sendResolved && deps.mayLackAlerts() ? lackingAlerts(batch, entry) : [];
-    if (outdated !== undefined)
-      this.lacking = this.lacking.concat([...outdated].map(({ alert }) => alert.labels.hash));
     this.open =
       integration.sendResolvedWhenSuppressed === true
         ? keepingIncidentOpen(batch, entry).map(({ alert }) => alert.labels.hash)
@@ -166,8 +159,7 @@ export class Draft {
     if (isGroupEnd && entry !== undefined && mayBeFromPeer(deps, context, entry))
       this.answer =
         leaveEndToPeer(context, batch, entry, ends.size > 0 || this.isAfterPartialDelivery) ?? this.answer;
-    if (this.#isEndInDoubt || outdated !== undefined || this.answer.isEndHeld === true)
-      context.onEndWithheld?.();
+    if (this.#isEndInDoubt || this.answer.isEndHeld === true) context.onEndWithheld?.();
     this.heldBy = this.answer.isHeld === true ? hold : undefined;
   }
 

@@ -76,6 +76,8 @@ export interface NotifyDeps extends OutcomeDeps {
   readonly peerTimeoutMs: number;
   /** Returns the settings for a receivers replica. Rejects with AppError if a file cannot be read. */
   readonly readSettings: (integration: IntegrationConfig) => Promise<IntegrationSettings>;
+  /** See `PostponedTimeouts.recoveryMs`. */
+  readonly recoveryMs: () => number;
   readonly destinations: Destinations;
   readonly stay: Stay;
 }

@@ -7,7 +7,6 @@
 import { markedUnconfirmed, nflogEntryFor, nflogKey, type NflogEntry } from '@tocsin/alerting';
 import type { NotifyOutcome } from '@tocsin/contracts';
 import type { Logger, Meter, Span } from '@tocsin/kernel';
-import type { Fingerprint } from '@tocsin/model';
 import type { Attempt } from '../hooks.ts';
 import type { FeatureMeter } from '../metrics/feature-meter.ts';
 import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
@@ -16,7 +15,6 @@ import type { SendingCluster } from './coordination.ts';
 import { type Draft, type DraftDeps, aboutNotification, contentOf, explainNotSent } from './draft.ts';
 import { notSent, type ClientOutcome } from './receivers-client.ts';
 import type { RequestedFlushes } from './requested-flushes.ts';
-import { withEnds } from './notified-ends.ts';
 import { isExtendedBy } from './uncertain-alerts.ts';
 
 export interface OutcomeDeps extends DraftDeps {
@@ -26,8 +24,6 @@ export interface OutcomeDeps extends DraftDeps {
   readonly cluster: SendingCluster;
   readonly requestedFlushes: RequestedFlushes;
   readonly retentionMs: number;
-  /** See `Held.validMs`. */
-  readonly validMsOf: (fingerprint: Fingerprint) => number;
   readonly onRecorded: (entry: NflogEntry) => void;
 }
 
@@ -51,18 +47,13 @@ export function writeLogEntry(
   const own = { firing: draft.firing.concat(draft.lacking, draft.open), resolved: draft.resolved };
   const isExtended = replaces !== undefined && replaces !== draft.entry && isExtendedBy(own, now, replaces);
   const firing = isExtended ? replaces.firing : own.firing;
-  // Only a replica that has paused reads the ends.
-  const data =
-    deps.replay === undefined
-      ? withEnds(receiverData, { alerts: draft.alerts, firing, now, replaces }, deps.validMsOf)
-      : receiverData;
   const entry = nflogEntryFor({
     groupKey: group.key,
     receiver,
     now,
     firing,
     resolved: isExtended ? [...new Set([...replaces.resolved, ...own.resolved])] : own.resolved,
-    receiverData: reason === 'unconfirmed' ? markedUnconfirmed(data) : data,
+    receiverData: reason === 'unconfirmed' ? markedUnconfirmed(receiverData) : receiverData,
     retentionMs: deps.retentionMs,
     repeatIntervalMs: group.route.repeatIntervalMs,
     replaces,

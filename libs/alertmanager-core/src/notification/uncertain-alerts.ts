@@ -8,77 +8,32 @@ import {
   type NflogEntry,
 } from '@tocsin/alerting';
 import type { WallMs } from '@tocsin/kernel';
-import { compareInstants, msOf, type Alert, type AlertHash, type Fingerprint } from '@tocsin/model';
+import { compareInstants, msOf, type AlertHash } from '@tocsin/model';
 import { isPostponed, postponedAt, statedOf } from '../alerts/postponed-timeouts.ts';
 import type { FlushContext } from './flush-context.ts';
-import { endsOf } from './notified-ends.ts';
 
 /** Within this time, a sender repeats an alert, or it times out on a peer that has missed its end. */
 const PEER_LEARNS_MS = 5 * 60_000;
 
-export interface LateAlertDeps {
-  /** Whether this replica wrote the entry. */
-  readonly isOwnEntry: (entry: NflogEntry) => boolean;
-  /** See `PostponedTimeouts.recoveryMs`. */
-  readonly recoveryMs: () => number;
-  /** See `PostponedTimeouts.unreadSince`. */
-  readonly unreadSince: () => WallMs | undefined;
-  /** See `AlertStore.mayHaveWaited`. */
-  readonly mayHaveWaited: (fingerprint: Fingerprint) => boolean;
-  /** See `AlertStore.sentAt`. */
-  readonly sentAt: (fingerprint: Fingerprint, validMs: number) => WallMs;
-}
-
 /**
- * Leaves out alerts that only seem to fire because this replica is behind. They would be notified as new.
- *  - If the log has an end of the alert, it stays if it has started since. After a pause, it also stays if it was sent
- *    since, and is left out otherwise.
- *  - A postponed alert is left out if a notification after its stated end did not list it as firing, because another
- *    replica has seen it time out. An entry that this replica wrote before it had the alert says nothing about it.
+ * Leaves out a postponed alert if a notification after its stated end did not list it as firing. Another replica has
+ * seen it time out, and it would be notified as new. An entry that this replica wrote before it had the alert says
+ * nothing about it.
  */
-export function withoutNotifiedEnds(
-  { isOwnEntry, mayHaveWaited, recoveryMs, sentAt }: LateAlertDeps,
+export function withoutNotifiedTimeouts(
   alerts: readonly FlushAlert[],
   entry: NflogEntry | undefined,
+  isOwnEntry: (entry: NflogEntry) => boolean,
 ): readonly FlushAlert[] {
-  const isRecovering = recoveryMs() > 0;
-  const mayBeOutdated = (alert: Alert): boolean => isRecovering || mayHaveWaited(alert.labels.fingerprint);
-  if (entry === undefined || !alerts.some(({ alert }) => isPostponed(alert) || mayBeOutdated(alert)))
-    return alerts;
-  const ends = endsOf(entry);
+  if (entry === undefined || !alerts.some(({ alert }) => isPostponed(alert))) return alerts;
   return alerts.filter(({ alert, isResolved }) => {
-    const { fingerprint, hash } = alert.labels;
-    if (isResolved || isListed(entry.firing, hash)) return true;
-    const { startsAt, endsAt, updatedAt } = statedOf(alert);
-    // A start that equals the end was only filled in.
-    const end = compareInstants(startsAt, endsAt) < 0 ? ends.get(hash) : undefined;
-    if (end !== undefined && msOf(startsAt) >= end.at) return true;
-    // The last message may be that end itself, if it was read while the flush was waiting.
-    if (end !== undefined && mayBeOutdated(alert))
-      return Math.floor(sentAt(fingerprint, end.validMs)) > end.at;
-    if (!isPostponed(alert)) return true;
+    const { hash } = alert.labels;
+    if (isResolved || !isPostponed(alert) || isListed(entry.firing, hash)) return true;
+    const { endsAt, updatedAt } = statedOf(alert);
     if (isListed(entry.resolved, hash)) return compareInstants(entry.at, updatedAt) < 0;
     const isUnaware = isOwnEntry(entry) && msOf(entry.at) <= (postponedAt(alert) ?? 0);
     return isUnaware || compareInstants(entry.at, endsAt) < 0;
   });
-}
-
-/**
- * Returns the ended alerts that a peer has notified as firing since, while this replica was paused. They have probably
- * fired again, and this replica has yet to read that. If the peer has only missed the end, it gets it from here.
- */
-export function outdatedEnds(
-  { isOwnEntry, unreadSince }: LateAlertDeps,
-  alerts: readonly FlushAlert[],
-  entry: NflogEntry | undefined,
-): ReadonlySet<FlushAlert> | undefined {
-  if (entry === undefined || msOf(entry.at) <= (unreadSince() ?? Infinity) || isOwnEntry(entry))
-    return undefined;
-  const found = alerts.filter(
-    ({ alert, isResolved }) =>
-      isResolved && compareInstants(alert.endsAt, entry.at) < 0 && isListed(entry.firing, alert.labels.hash),
-  );
-  return found.length > 0 ? new Set(found) : undefined;
 }
 
 /** Returns the alerts that people were notified of as firing, and that the group does not have on this replica. */

@@ -3,7 +3,7 @@
  * and the last update are relative to the time of sending. So different clocks do not make an alert end early
  * or late.
  */
-import { isEndedBySender, prepareAnnotations, prepareLabels, type ReplicatedAlert } from '@tocsin/alerting';
+import { prepareAnnotations, prepareLabels, type ReplicatedAlert } from '@tocsin/alerting';
 import { AppError, type WallMs } from '@tocsin/kernel';
 import { addMs, LabelSet, type Alert, type Instant, type LabelPair, type MatcherMode } from '@tocsin/model';
 import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
@@ -12,8 +12,6 @@ import { AlertRow, withSharedFields } from '../alerts/alert-state.ts';
 export interface AlertCopy extends ReplicatedAlert {
   /** Time between the last two times that it was sent; 0 if it was sent once. */
   readonly resendMs: number;
-  /** See `Held.validMs`. It is only sent for an alert that its sender has ended. */
-  readonly validMs?: number;
   /** Only set if the replica has postponed the timeout: for how much longer it expects repeats to be late. */
   readonly lateForMs?: number;
 }
@@ -27,21 +25,18 @@ export interface HeldCopy extends AlertCopy {
 
 export function encodeCopy(copy: AlertCopy, now: WallMs): Uint8Array {
   const { alert, changedAt, resendMs, lateForMs } = copy;
-  // Only an end is compared with requests that have waited.
-  const validMs = isEndedBySender(alert) ? copy.validMs : undefined;
   const { bytes } = new AlertRow('', movedBy(alert, -now), resendMs, false, changedAt);
-  if (lateForMs === undefined && validMs === undefined) return bytes;
-  return encodeUtf8(JSON.stringify({ lateForMs, validMs, ...objectOf(bytes) }));
+  if (lateForMs === undefined) return bytes;
+  return encodeUtf8(JSON.stringify({ lateForMs, ...objectOf(bytes) }));
 }
 
 /** Throws AppError `invalid` if the bytes are not an alert. */
 export function decodeCopy(bytes: Uint8Array, now: WallMs, mode: MatcherMode): AlertCopy {
   const given = objectOf(bytes);
-  const { isTimeout, changedAt, resendMs, lateForMs, validMs } = given;
+  const { isTimeout, changedAt, resendMs, lateForMs } = given;
   if (typeof isTimeout !== 'boolean' || !isWhole(changedAt, 0) || !isWhole(resendMs, 0))
     throw AppError.invalid('a copy of an alert: isTimeout, changedAt or resendMs is missing or wrong');
   if (lateForMs !== undefined && !isWhole(lateForMs, 0)) throw wrong('lateForMs', 'a whole number from 0');
-  if (validMs !== undefined && !isWhole(validMs, 0)) throw wrong('validMs', 'a whole number from 0');
   const labels = prepareLabels(LabelSet.of(pairsOf(given, 'labels')), mode);
   if (labels.size === 0) throw AppError.invalid('a copy of an alert: it has no labels');
   const alert = {
@@ -59,7 +54,6 @@ export function decodeCopy(bytes: Uint8Array, now: WallMs, mode: MatcherMode): A
     changedAt,
     resendMs,
     ...(lateForMs !== undefined && { lateForMs }),
-    ...(validMs !== undefined && { validMs }),
   };
 }
 

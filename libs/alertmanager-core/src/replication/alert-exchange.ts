@@ -511,7 +511,6 @@ export class AlertExchange {
     const need = missingFrom(held?.alert, record, now);
     const isEndAssumed =
       held !== undefined && alerts.peers.isGuess(held) && !record.isOver && record.leftMs > 0;
-    if (isEndAssumed && alerts.peers.isEndInDoubt(record.fingerprint)) return 'copy';
     return need ?? (isEndAssumed ? 'end' : undefined);
   }
 

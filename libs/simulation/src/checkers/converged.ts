@@ -1,5 +1,4 @@
 /** C4: after all faults, all replicas have the same notification log and silences, byte for byte. */
-import { decodeNflogEntry, ENDS_KEY } from '@tocsin/alerting';
 import type { StateKind } from '@tocsin/kernel';
 import type { Checker, Violation } from './checker.ts';
 
@@ -16,7 +15,7 @@ export const converged: Checker = async ({ universe, lengthMs }) => {
         rows: new Map(
           (await disk.rows.load(kind, nowMs)).map((row) => [
             row.key,
-            `${row.seconds}.${row.nanos} ${kind === 'nflog' ? textOfEntry(row.bytes) : row.bytes.join(' ')}`,
+            `${row.seconds}.${row.nanos} ${row.bytes.join(' ')}`,
           ]),
         ),
       })),
@@ -35,10 +34,3 @@ export const converged: Checker = async ({ universe, lengthMs }) => {
   }
   return violations;
 };
-
-/** Two replicas that log the same delivery each add the ends that they have measured, so these may differ. */
-function textOfEntry(bytes: Uint8Array): string {
-  const { receiverData, ...entry } = decodeNflogEntry(bytes);
-  const data = [...receiverData].filter(([key]) => key !== ENDS_KEY).map(String);
-  return JSON.stringify({ ...entry, bytes: undefined, data });
-}
