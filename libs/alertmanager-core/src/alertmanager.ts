@@ -153,6 +153,7 @@ export async function startCore<Feature extends CoreFeature>(
   const exchange = new AlertExchange({
     ...parts,
     systemClock: given.clock,
+    hasOtherClock: (peer) => clock.differsFrom(peer),
     mode: settings.matcherMode,
     alertsOf: (name) => {
       const found = tenants.find(name);
@@ -181,7 +182,6 @@ export async function startCore<Feature extends CoreFeature>(
       receivers,
       gate,
       startAt: () => clock.wall() + Math.floor(startAt - clock.mono()),
-      clockDispute: () => clock.dispute,
       limits,
       memory,
       allTenants: () => tenants.all(),
@@ -257,15 +257,9 @@ export async function startCore<Feature extends CoreFeature>(
   for (const feature of features) await feature.beforeJoin?.(core);
   life.onStop('write the alerts', 5_000, () => tenants.closeAlerts());
 
-  const compareClocks = (): void => {
-    const wasDisputed = clock.dispute !== undefined;
-    const stepMs = clock.compare();
-    if (stepMs === 0 && (wasDisputed || clock.dispute === undefined)) return;
-    for (const each of tenants.all()) each.alerts.onClockChange(stepMs, !gate.isOpen);
-  };
   let isOpening = false;
   const onView = (view: ClusterView): void => {
-    compareClocks();
+    clock.compare();
     exchange.onView(view);
     if (!life.isStopping) report('view-changed', view);
     if (view.status === 'settling' || isOpening) return;
@@ -308,7 +302,9 @@ export async function startCore<Feature extends CoreFeature>(
       for (const each of tenants.all()) each.alerts.timeouts.tick();
     });
     life.onStop('stop postponing timeouts', 1_000, () => Promise.resolve(endTicking()));
-    const endComparing = every(timers, COMPARE_CLOCKS_MS, compareClocks);
+    const endComparing = every(timers, COMPARE_CLOCKS_MS, () => {
+      if (clock.compare()) exchange.onView(cluster.view());
+    });
     life.onStop('stop comparing clocks', 1_000, () => Promise.resolve(endComparing()));
   }
   const endPublishing = replicaNames.start();

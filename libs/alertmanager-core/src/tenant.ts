@@ -57,7 +57,6 @@ interface Deps extends SharedDeps {
   readonly committer: GroupCommitter;
   /** Called for each silence or record that is sent to the cluster. */
   readonly onBroadcast: (channel: string, entry: ChannelEntry) => void;
-  readonly clockDispute: () => readonly number[] | undefined;
   readonly limits: TenantLimits;
   readonly memory: AlertMemory;
   readonly allTenants: () => Iterable<TenantAlertmanager>;
@@ -128,12 +127,10 @@ export class TenantAlertmanager {
       resolveTimeoutMs: () => this.configuration.resolveTimeoutMs,
       isHeartbeat: (labels) => isHeartbeat(labels, this.configuration.watchdogs),
       mayMissRepeats: () => parts.hosting?.mayMissRepeats() === true,
-      isArriving: () => parts.hosting?.rowsOf(tenant) !== undefined,
       stay,
       isClustered: parts.cluster.view().status !== 'disabled',
       refused: this.refusedAlerts,
       relabel: deps.relabel,
-      clockDispute: deps.clockDispute,
       changeTime: () => deps.exchange.changeTime(),
       onChange: (alert) => deps.exchange.announce(tenant, alert),
       onAlert: (alert) => this.#onAlert(alert),
@@ -268,7 +265,7 @@ export class TenantAlertmanager {
   async collectGarbage(): Promise<void> {
     const { dispatcher, inhibitor } = this.running;
     const { clock, store, tenant } = this.parts;
-    this.log.collectGarbage(this.#deps.clockDispute()?.[0] ?? 0);
+    this.log.collectGarbage();
     this.records.collectGarbage();
     const now = clock.wall();
     inhibitor.gc(now);

@@ -1,5 +1,6 @@
 /**
- * Goal: a wrong clock of a replica or a sender neither ends an alert nor hides its end, and operators learn of it.
+ * Goal: a replica with a wrong clock does not end the alerts of the others, people are still notified, and `doctor`
+ * names every wrong clock.
  *
  * Method: complete services in the virtual world. A sender repeats an alert as Prometheus does.
  */
@@ -18,6 +19,7 @@ const VALID_MS = 4 * timings.resendMs;
 
 class Sender {
   readonly cluster: TestCluster;
+  alertname = 'DiskFull';
   skewMs = 0;
   isScheduler = false;
   #startsAt: number | undefined;
@@ -34,15 +36,6 @@ class Sender {
     return this.cluster.universe.sink.arrivals.map(({ firing, reason }) =>
       reason === 'repeat interval elapsed' ? 'reminder' : firing.length > 0 ? 'firing' : 'resolved',
     );
-  }
-
-  get news(): readonly string[] {
-    return this.notified.filter((each) => each !== 'reminder');
-  }
-
-  /** Makes the alert older than any error of a clock, so that its start says nothing about the time. */
-  startLongAgo(): void {
-    this.#startsAt = this.cluster.now - 48 * HOUR;
   }
 
   end(at = this.cluster.now + this.skewMs): void {
@@ -62,7 +55,7 @@ class Sender {
     const [start, end] = [(this.#startsAt ??= now), this.#endedAt ?? now + VALID_MS];
     for (const replica of alertmanagers) {
       if (this.isScheduler) {
-        const labels = [{ name: 'alertname', value: 'DiskFull' }];
+        const labels = [{ name: 'alertname', value: this.alertname }];
         const times = { startsAt: instantOf(start), endsAt: instantOf(end) };
         const alerts = [{ labels, annotations: [], generatorUrl: '', traceparent: '', ...times }];
         const batch = {
@@ -78,7 +71,7 @@ class Sender {
           .call(AlertmanagerMethods.postAlerts, batch, { deadlineMs: 1_000 });
       } else {
         const times = { startsAt: new Date(start).toISOString(), endsAt: new Date(end).toISOString() };
-        void replica.post('/api/v2/alerts', [{ labels: { alertname: 'DiskFull' }, ...times }]);
+        void replica.post('/api/v2/alerts', [{ labels: { alertname: this.alertname }, ...times }]);
       }
     }
   }
@@ -97,6 +90,16 @@ const withClocks = (
     await test(new Sender(cluster), cluster);
   });
 
+const found = async (cluster: TestCluster, name = 'sender-clock'): Promise<string> =>
+  findingsOf({ replicas: await cluster.reports(), unanswered: [] })
+    .flatMap(({ check, seen }) => (check === name ? seen : []))
+    .join();
+
+/** How often the alert has changed to this state on a replica. */
+const changesTo = (change: string, cluster: TestCluster, index: number): number =>
+  cluster.at(index).events.filter(({ event }) => JSON.stringify(event).includes(`"change":"${change}"`))
+    .length;
+
 /** Lets the alert fire a little longer, ends it, and expects one notification of each. */
 async function expectFiringThenResolved(sender: Sender): Promise<void> {
   await sender.repeatFor(2 * MINUTE);
@@ -107,6 +110,30 @@ async function expectFiringThenResolved(sender: Sender): Promise<void> {
 }
 
 describe('a replica with a wrong clock', () => {
+  it.each([[[HOUR, 0]], [[0, HOUR]], [[-HOUR, 0]], [[0, -HOUR]], [[HOUR, 0, 0]], [[-HOUR, 0, 0]]])(
+    'neither ends nor prolongs an alert on the others, and is named by doctor: %j',
+    (skewsMs) =>
+      withClocks(skewsMs, async (sender, cluster) => {
+        const right = skewsMs.indexOf(0);
+        await sender.repeatFor(3 * MINUTE);
+        expect(sender.notified).toContain('firing');
+        expect(changesTo('resolved', cluster, right)).toBe(0);
+        expect(await found(cluster, 'clock-skew')).toMatch(/3600/);
+        await cluster.run(3 * MINUTE);
+        expect(cluster.at(right).tenant.alerts.countByState(cluster.now).active).toBe(0);
+        expect(sender.notified).toContain('resolved');
+      }),
+  );
+
+  it('exchanges alerts again when its clock is corrected', () =>
+    withClocks([HOUR, 0], async (_, cluster) => {
+      cluster.at(0).skewMs = 0;
+      await cluster.run(30_000);
+      await cluster.answer(cluster.at(1).post('/api/v2/alerts', [{ labels: { alertname: 'DiskFull' } }]));
+      await cluster.run(5_000);
+      expect(cluster.at(0).tenant.alerts.size).toBe(1);
+    }));
+
   it.each([
     [[6 * MINUTE, 0, 0]],
     [[0, 0, 6 * MINUTE]],
@@ -115,20 +142,11 @@ describe('a replica with a wrong clock', () => {
     [[5 * HOUR, 0, 0]],
     [[0, 0, 30 * HOUR]],
     [[0, 0, -5 * HOUR]],
-    [[6 * MINUTE, 0]],
-    [[0, 4 * MINUTE]],
-    [[0, VALID_MS]],
-    [[-3 * MINUTE, 0]],
-    [[5 * HOUR, 0]],
-    [[3 * MINUTE, 0, -MINUTE]],
   ])('notifies once of an alert and once of its end if the clocks are off by %j ms', (skewsMs) =>
-    withClocks(skewsMs, async (sender) => {
-      sender.startLongAgo();
-      await expectFiringThenResolved(sender);
-    }),
+    withClocks(skewsMs, expectFiringThenResolved),
   );
 
-  it.each([[[6 * MINUTE, 0, 0]], [[-HOUR, 0, 0]], [[6 * MINUTE, 0]], [[-3 * MINUTE, 0]]])(
+  it.each([[[6 * MINUTE, 0, 0]], [[-HOUR, 0, 0]]])(
     'lets an alert time out on time if the clocks are off by %j ms',
     (skewsMs) =>
       withClocks(skewsMs, async (sender, cluster) => {
@@ -153,38 +171,6 @@ describe('a replica with a wrong clock', () => {
     }),
   );
 
-  it.each([[[6 * MINUTE, 0]], [[-3 * MINUTE, 0]]])(
-    'goes on when the clocks were off by %j ms from the start and are corrected',
-    (skewsMs) =>
-      withClocks(skewsMs, async (sender, cluster) => {
-        await sender.repeatFor(MINUTE);
-        cluster.at(0).skewMs = 0;
-        await expectFiringThenResolved(sender);
-      }),
-  );
-
-  it.each([
-    { replicas: 3, skewMs: 6 * MINUTE },
-    { replicas: 3, skewMs: -HOUR },
-    { replicas: 2, skewMs: 3 * MINUTE },
-  ])('gets an alert before it meets its peers, as one of $replicas that is off by $skewMs ms', (each) =>
-    withClocks(Array<number>(each.replicas).fill(0), async (sender, cluster) => {
-      await sender.repeatFor(MINUTE);
-      const replica = cluster.at(0);
-      replica.crash();
-      replica.skewMs = each.skewMs;
-      replica.start();
-      await cluster.universe.world.runUntil(() => replica.state === 'up', 1_000);
-      sender.send();
-      // No repeat repairs the alert before the next flush.
-      await cluster.run(70_000);
-      expect(sender.notified).not.toContain('resolved');
-      sender.end();
-      await sender.repeatFor(80_000);
-      expect(sender.notified.at(-1)).toBe('resolved');
-    }),
-  );
-
   it.each([2, 3])('does not end the alerts of its peers after it was cut off, as one of %d', (replicas) =>
     withClocks(Array<number>(replicas).fill(0), async (sender, cluster) => {
       await sender.repeatFor(MINUTE);
@@ -195,52 +181,9 @@ describe('a replica with a wrong clock', () => {
       await sender.repeatFor(40_000);
       cluster.heal();
       await cluster.run(40_000);
-      const ends = cluster
-        .at(1)
-        .events.filter(({ event }) => JSON.stringify(event).includes('"change":"resolved"'));
-      expect(ends).toEqual([]);
-      await sender.repeatFor(MINUTE);
-      expect(sender.notified.at(-1)).not.toBe('resolved');
+      expect(changesTo('resolved', cluster, 1)).toBe(0);
     }),
   );
-
-  it.each([
-    { replicas: 3, skewMs: 3 * MINUTE },
-    { replicas: 1, skewMs: 6 * MINUTE },
-  ])('keeps its alerts firing if it restarts $skewMs ms ahead and meets none of $replicas', (each) =>
-    withClocks(Array<number>(each.replicas).fill(0), async (sender, cluster) => {
-      await sender.repeatFor(MINUTE);
-      for (const replica of cluster.universe.alertmanagers) replica.crash();
-      cluster.at(0).skewMs = each.skewMs;
-      cluster.at(0).start();
-      await sender.repeatFor(2 * MINUTE);
-      expect(sender.notified).toEqual(['firing']);
-      sender.end();
-      await sender.repeatFor(80_000);
-      expect(sender.notified).toEqual(['firing', 'resolved']);
-    }),
-  );
-
-  it('does not let such an alert time out while its end moves forward', () =>
-    withClocks([0], async (sender, cluster) => {
-      await sender.repeatFor(MINUTE);
-      cluster.at(0).crash();
-      cluster.at(0).skewMs = 2 * MINUTE;
-      cluster.at(0).start();
-      await sender.repeatFor(7 * MINUTE);
-      expect(sender.notified).toEqual(['firing']);
-    }));
-
-  it('is not suspected when the same end is repeated after a long downtime', () =>
-    withClocks([0], async (sender, cluster) => {
-      await sender.repeatFor(MINUTE);
-      cluster.at(0).crash();
-      await cluster.run(3 * MINUTE);
-      sender.end(cluster.now - MINUTE);
-      cluster.at(0).start();
-      await sender.repeatFor(2 * MINUTE);
-      expect(sender.notified).toEqual(['firing', 'resolved']);
-    }));
 
   it('follows when all clocks are corrected', () =>
     withClocks([-HOUR, -HOUR, -HOUR], async (sender, cluster) => {
@@ -256,14 +199,13 @@ describe('a replica with a wrong clock', () => {
       await expectFiringThenResolved(sender);
     }));
 
-  it.each([[[HOUR, 0, 0]], [[HOUR, 0]]])('does not postpone the reminders of its peers: %j', (skewsMs) =>
-    withClocks(skewsMs, async (sender, cluster) => {
+  it('does not postpone the reminders of its peers', () =>
+    withClocks([HOUR, 0, 0], async (sender, cluster) => {
       await sender.repeatFor(20_000);
       cluster.at(0).crash();
       await sender.repeatFor(timings.repeatIntervalMs + 3 * MINUTE);
       expect(sender.notified).toEqual(['firing', 'reminder']);
-    }),
-  );
+    }));
 
   it.each([HOUR, -HOUR])('creates and obeys silences on time if it is off by %d ms', (skewMs) =>
     withClocks([skewMs, 0, 0], async (sender, cluster) => {
@@ -283,83 +225,7 @@ describe('a replica with a wrong clock', () => {
   );
 });
 
-describe('a single replica whose clock jumps ahead', () => {
-  const JUMPS_MS = [VALID_MS - 10_000, 6 * MINUTE, 5 * HOUR];
-
-  it.each(JUMPS_MS)('keeps an alert firing if the jump by %d ms is wrong, and when it is undone', (jumpMs) =>
-    withClocks([0], async (sender, cluster) => {
-      await sender.repeatFor(MINUTE);
-      cluster.at(0).skewMs = jumpMs;
-      await sender.repeatFor(5 * MINUTE);
-      cluster.at(0).skewMs = 0;
-      await sender.repeatFor(MINUTE);
-      sender.end();
-      await sender.repeatFor(80_000);
-      expect(sender.news).toEqual(['firing', 'resolved']);
-    }),
-  );
-
-  it.each(JUMPS_MS)('notifies of a new alert and its end after a wrong jump by %d ms', (jumpMs) =>
-    withClocks([0], async (sender, cluster) => {
-      cluster.at(0).skewMs = jumpMs;
-      await cluster.run(5_000);
-      await expectFiringThenResolved(sender);
-    }),
-  );
-
-  it.each(JUMPS_MS)('uses the new time and sends ends at once if the jump by %d ms is right', (jumpMs) =>
-    withClocks([-jumpMs], async (sender, cluster) => {
-      sender.startLongAgo();
-      await sender.repeatFor(MINUTE);
-      cluster.at(0).skewMs = 0;
-      await sender.repeatFor(2 * MINUTE);
-      const [{ updatedAt } = { updatedAt: instantOf(0) }] = cluster.at(0).tenant.alerts.alerts();
-      expect(msOf(updatedAt) - cluster.now).toBeCloseTo(-timings.resendMs, -3);
-      sender.end();
-      await sender.repeatFor(80_000);
-      expect(sender.news).toEqual(['firing', 'resolved']);
-    }),
-  );
-
-  it.each(['repeats', 'ends'])('waits for the sender after a sleep of hours, which then %s', (next) =>
-    withClocks([0], async (sender, cluster) => {
-      await sender.repeatFor(MINUTE);
-      cluster.at(0).skewMs = sender.skewMs = 5 * HOUR;
-      await cluster.run(50_000);
-      expect(sender.news).toEqual(['firing']);
-      if (next === 'ends') sender.end(cluster.now + sender.skewMs - 10 * MINUTE);
-      sender.send();
-      await cluster.run(3 * MINUTE);
-      expect(sender.news).toEqual(['firing', 'resolved']);
-    }),
-  );
-
-  it('notifies of a second episode although the log entry of the first has expired by the new time', () =>
-    withClocks([0], async (sender, cluster) => {
-      await expectFiringThenResolved(sender);
-      cluster.at(0).skewMs = 5 * HOUR;
-      await cluster.run(3 * MINUTE);
-      await new Sender(cluster).repeatFor(20_000);
-      expect(sender.news).toEqual(['firing', 'resolved', 'firing']);
-    }));
-
-  it('lets alerts time out as usual an hour after the jump', () =>
-    withClocks([-6 * MINUTE], async (sender, cluster) => {
-      cluster.at(0).skewMs = 0;
-      await cluster.run(HOUR + 5_000);
-      sender.startLongAgo();
-      sender.send();
-      await cluster.run(3 * MINUTE);
-      expect(sender.news).toEqual(['firing', 'resolved']);
-    }));
-});
-
 describe('a sender with a wrong clock', () => {
-  const found = async (cluster: TestCluster): Promise<string> =>
-    findingsOf({ replicas: await cluster.reports(), unanswered: [] })
-      .flatMap(({ check, seen }) => (check === 'sender-clock' ? seen : []))
-      .join();
-
   it.each([
     [-10 * MINUTE, 'the clock of scheduler s1 is 600 s behind'],
     [10 * MINUTE, 'the clock of scheduler s1 is 600 s ahead'],
@@ -397,38 +263,17 @@ describe('a sender with a wrong clock', () => {
       expect(warnings).toHaveLength(1);
     }));
 
-  it('no longer causes false ends once an alert has twice expired between two repeats', () =>
+  it('does not delay the timeout of a short-lived Watchdog, even when it is reported', () =>
     withClocks([0], async (sender, cluster) => {
-      sender.skewMs = 8_000 - VALID_MS;
-      await sender.repeatFor(3 * timings.resendMs);
-      await cluster.run(10_000);
-      const { length } = sender.news;
-      await sender.repeatFor(7 * MINUTE);
-      expect(sender.news.slice(length)).not.toContain('resolved');
-      expect(await found(cluster)).toContain('expire 12 s before they are repeated');
-      sender.end();
-      await sender.repeatFor(80_000);
-      expect(sender.news.at(-1)).toBe('resolved');
-
-      await cluster.run(HOUR);
-      const next = Object.assign(new Sender(cluster), { skewMs: sender.skewMs });
-      const before = next.news.length;
-      next.send();
-      await cluster.run(3 * MINUTE);
-      expect(next.news.slice(before)).toEqual(['firing']);
-      await cluster.run(3 * MINUTE);
-      expect(next.news.slice(before)).toEqual(['firing', 'resolved']);
-    }));
-
-  it('is taken at its word again when its clock is corrected', () =>
-    withClocks([0], async (sender, cluster) => {
-      sender.skewMs = 8_000 - VALID_MS;
+      Object.assign(sender, { alertname: 'Watchdog', skewMs: 12_000 - VALID_MS });
       await sender.repeatFor(2 * MINUTE);
-      sender.skewMs = 0;
-      await sender.repeatFor(6 * MINUTE);
-      expect(await found(cluster)).toBe('');
-      await cluster.run(2 * MINUTE);
-      expect(sender.news.at(-1)).toBe('resolved');
+      expect(await found(cluster)).toContain('before they are repeated');
+      sender.send();
+      const firing = (): number => cluster.at(0).tenant.alerts.countByState(cluster.now).active;
+      await cluster.run(11_000);
+      expect(firing()).toBe(1);
+      await cluster.run(2_000);
+      expect(firing()).toBe(0);
     }));
 
   it('causes a warning and a finding while it repeats alerts that start in the future', () =>

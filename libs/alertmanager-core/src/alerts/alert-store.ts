@@ -30,8 +30,7 @@ import { afterDowntime, stampedAfter, type RestoredAlert } from './alert-state.t
 import { AlertTexts, type KnownText } from './alert-texts.ts';
 import { AlertWriter } from './alert-writer.ts';
 import type { AlertnameLimit } from './alertname-limit.ts';
-import type { ClusterClock } from '../clocks/cluster-clock.ts';
-import { afterStep, inDispute, isAsSent, sinceReceipt } from '../clocks/sent-ends.ts';
+import { sinceReceipt } from '../clocks/scheduler-ends.ts';
 import { WrongSenders } from '../clocks/wrong-senders.ts';
 import type { Emit } from '../emit.ts';
 import { Held, type HeldAlert } from './held-alert.ts';
@@ -40,7 +39,7 @@ import { alertnameOf, bytesOfAlert, type LeftOut, type MemoryAccount } from '../
 import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
 import { OutageCopies } from './outage-copies.ts';
 import { PeerCopies } from './peer-copies.ts';
-import { isPostponed, PostponedTimeouts, statedOf } from './postponed-timeouts.ts';
+import { isPostponed, PostponedTimeouts } from './postponed-timeouts.ts';
 import type { RefusedAlerts } from './refused-alerts.ts';
 import { RestoredAlerts } from './restored-alerts.ts';
 import type { Stay } from '../tenants/stay.ts';
@@ -93,14 +92,11 @@ interface Deps extends Seams {
   /** Whether the timeout of the alert is a signal that must not be delayed. */
   readonly isHeartbeat: (labels: LabelSet) => boolean;
   readonly mayMissRepeats?: () => boolean;
-  /** Whether the alerts that are being restored come from another cluster. */
-  readonly isArriving?: () => boolean;
   readonly stay?: Stay;
   readonly isClustered?: boolean;
   readonly refused: RefusedAlerts;
   /** Applies `alert_relabel_configs`. Returns undefined if they drop the alert. */
   readonly relabel: (alert: PostedAlert) => PostedAlert | undefined;
-  readonly clockDispute: () => ClusterClock['dispute'];
   /** The clock by which replicas order changes. */
   readonly changeTime: () => number;
   /** Called when a sender creates, changes, resolves or re-fires an alert. */
@@ -136,7 +132,6 @@ export class AlertStore {
     this.restored = new RestoredAlerts({
       ...deps,
       confirmEnd: (alert) => this.timeouts.confirmEnd(alert),
-      replaceEnd: (held, alert) => this.#replaceEnd(held, alert),
     });
     this.peers = new PeerCopies({
       ...deps,
@@ -201,8 +196,6 @@ export class AlertStore {
     held.isStoredOver = restored.isOver;
     held.resendMs = restored.resendMs;
     held.changedAt = restored.changedAt;
-    // The stored end may be outdated. A later one only casts doubt on the clock after a restart (`RestoredAlerts.keep`).
-    if (!restored.alert.isTimeout && this.#deps.isArriving?.() !== true) held.sentEnd = restored.alert.endsAt;
     this.#hold(held);
     this.restored.add(held, restored);
     return alert;
@@ -250,7 +243,6 @@ export class AlertStore {
       mode: this.#deps.mode,
     };
     this.timeouts.check();
-    const dispute = this.#deps.clockDispute();
     const rejections: Rejection[] = [];
     let firing = 0;
     let resolved = 0;
@@ -270,7 +262,7 @@ export class AlertStore {
         continue;
       }
       try {
-        const alert = this.#store(intakeAlert(raw, options), raw, sender, now, dispute);
+        const alert = this.#store(intakeAlert(raw, options), raw, sender, now);
         if (isResolvedAt(alert, now)) resolved++;
         else firing++;
       } catch (error) {
@@ -294,26 +286,14 @@ export class AlertStore {
     this.#deps.memory.charge(alertnameOf(held.alert), held.pool, held.bytes);
   }
 
-  #store(
-    written: Alert,
-    { known, sentAt }: PostedAlert,
-    sender: string,
-    now: WallMs,
-    dispute: ClusterClock['dispute'],
-  ): Alert {
+  #store(written: Alert, { known, sentAt }: PostedAlert, sender: string, now: WallMs): Alert {
     let held = known?.held instanceof Held ? known.held : this.#held.get(written.labels.fingerprint);
-    const isEndCertain = sentAt !== undefined || sender === OWN_SENDER;
-    let posted = written;
-    if (sentAt !== undefined) posted = sinceReceipt(written, sentAt, held);
-    else if (dispute !== undefined && !isEndCertain) posted = inDispute(written, dispute, held);
+    const posted = sentAt === undefined ? written : sinceReceipt(written, sentAt, held?.alert);
     // After a pause, requests are old, which looks like a clock that is behind.
     if (this.timeouts.recoveryMs === 0) {
       if (sentAt !== undefined) this.wrongSenders.onScheduler(sender, written, sentAt);
       else if (held !== undefined) this.wrongSenders.onRepeat(sender, posted, held);
     }
-    if (!isEndCertain) posted = this.wrongSenders.lengthened(sender, posted);
-    if (held !== undefined && !isEndCertain && dispute === undefined && this.restored.keep(held, posted, now))
-      return held.alert;
     if (held !== undefined && this.#outageCopies.isOutdated(posted, held)) return held.alert;
     // The sender gets no error. To it, the alert looks accepted.
     if (!this.#deps.limit.admits(posted, held !== undefined, now)) return posted;
@@ -331,7 +311,6 @@ export class AlertStore {
         this.#explainChange(before, held.alert, now) ||
         isEndedBySender(before) !== isEndedBySender(held.alert);
     }
-    held.sentEnd = written.isTimeout || sender === OWN_SENDER ? undefined : written.endsAt;
     if (isChange) {
       held.changedAt = Math.max(this.#deps.changeTime(), held.changedAt + 1);
       this.#deps.onChange(held.alert);
@@ -409,34 +388,6 @@ export class AlertStore {
     else if (before.annotations.equals(after.annotations)) return false;
     else this.#explain(after, 'changed');
     return true;
-  }
-
-  /**
-   * Reads the times of all alerts again, because the clock has stepped forward by `stepMs`, or because other clocks
-   * dispute it. Otherwise an alert that had expired only by a wrong clock would end on all replicas.
-   *
-   * @param isStarting Nobody was notified yet. Otherwise a dispute must not bring back alerts that have really ended.
-   */
-  onClockChange(stepMs: number, isStarting: boolean): void {
-    const now = this.#deps.clock.wall();
-    const dispute = this.#deps.clockDispute();
-    for (const held of this.#held.values()) {
-      const { alert: before, sentEnd } = held;
-      const unconfirmed = this.restored.of(before);
-      // These have their stored times, or get an end when they are released.
-      if (unconfirmed?.isHeldBack === true || unconfirmed?.restored.isOver === true) continue;
-      const alert = afterStep({ alert: statedOf(before), sentEnd }, stepMs);
-      const wasFiring = stepMs > 0 && !isResolvedAt(before, now - stepMs);
-      const mayBeFiring = isStarting || wasFiring || this.wrongSenders.hasExpiredRepeat(held);
-      const isDisputed = dispute !== undefined && isAsSent(held) && mayBeFiring;
-      if (stepMs === 0 && !isDisputed) continue;
-      // An earlier dispute may have marked the sender's end as a timeout.
-      const read = isDisputed ? inDispute({ ...alert, isTimeout: false }, dispute, undefined) : alert;
-      held.alert = this.timeouts.apply(read, now);
-      this.#explainChange(before, held.alert, now);
-      this.writer.storeIfWorth(held, now);
-      this.#deps.onAlert(held.alert);
-    }
   }
 
   /** Postpones the timeout of an alert, or gives it its stated end back. */

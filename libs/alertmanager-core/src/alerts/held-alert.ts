@@ -1,4 +1,4 @@
-import type { Alert, Instant } from '@tocsin/model';
+import type { Alert } from '@tocsin/model';
 import type { KnownText } from './alert-texts.ts';
 import type { HeldCopy } from '../replication/alert-copy.ts';
 import { markOf } from '../replication/checksums.ts';
@@ -21,8 +21,6 @@ export class Held implements HeldAlert, HeldCopy {
   isStoredOver = false;
   isEndGuessed = false;
   resendMs = 0;
-  /** The end in the last message of a sender, as it was written. */
-  sentEnd: Instant | undefined = undefined;
   isSuppressed: boolean | undefined = undefined;
   /** The text that its sender uses for its labels. */
   known: KnownText | undefined = undefined;

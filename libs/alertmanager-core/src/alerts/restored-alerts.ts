@@ -1,8 +1,7 @@
 /** The restored alerts that nobody has sent since the restart. Their ends are only assumed. */
-import type { Seams, WallMs } from '@tocsin/kernel';
+import type { Seams } from '@tocsin/kernel';
 import { instantOf, isResolvedAt, msOf, type Alert, type AlertHash, type Instant } from '@tocsin/model';
 import { afterDowntime, type RestoredAlert } from './alert-state.ts';
-import { mayBeRepeat } from '../clocks/sent-ends.ts';
 import type { Held } from './held-alert.ts';
 
 interface Unconfirmed {
@@ -17,7 +16,6 @@ interface Deps extends Pick<Seams, 'clock'> {
   /** Passes an alert to the inhibitor and its groups. */
   readonly onAlert: (alert: Alert) => void;
   readonly confirmEnd: (alert: Alert) => void;
-  readonly replaceEnd: (held: Held, alert: Alert) => void;
 }
 
 export class RestoredAlerts {
@@ -86,21 +84,6 @@ export class RestoredAlerts {
       this.#deps.confirmEnd(held.alert);
       this.#deps.onAlert(held.alert);
     }
-  }
-
-  /**
-   * A clock may be wrong after a restart, and without peers nothing corrects it. So a restored alert stays as it is,
-   * and gets more time, while messages that look like its end may be repeats. Returns false for all other messages.
-   */
-  keep(held: Held, posted: Alert, now: WallMs): boolean {
-    if (this.#unconfirmed.size === 0 || !mayBeRepeat(posted, held)) return false;
-    const unconfirmed = this.#unconfirmed.get(posted.labels.hash);
-    if (unconfirmed === undefined || unconfirmed.restored.isOver || isResolvedAt(held.alert, now))
-      return false;
-    held.sentEnd = posted.endsAt;
-    if (!unconfirmed.isHeldBack)
-      this.#deps.replaceEnd(held, afterDowntime(unconfirmed.restored, this.#deps.resolveTimeoutMs(), now));
-    return true;
   }
 
   /** Whether a restored alert is past its stored end, and nobody has reported it since the start. */

@@ -19,6 +19,8 @@
  *    is asked less often, and no queue grows.
  *  - Restored alerts that nobody has reported since the start are not offered, because their ends are only
  *    assumed.
+ *  - Nothing is taken from a replica whose clock differs from ours. Every copy has an end, and one of the two has
+ *    misread it: a clock that is ahead takes each repeat for "resolved", and one that is behind misses real ends.
  */
 import { isEndedBySender, missingFrom, recordOf } from '@tocsin/alerting';
 import {
@@ -110,6 +112,7 @@ interface Deps extends Seams {
   readonly cluster: Pick<ClusterPort, 'sendAlerts' | 'view'>;
   /** The clock of the machine, which does not step when `clock` takes the time of the peers. */
   readonly systemClock: Seams['clock'];
+  readonly hasOtherClock: (peer: string) => boolean;
   readonly mode: MatcherMode;
   /** Returns undefined for a tenant that does not exist here. */
   readonly alertsOf: (tenant: Tenant) => AlertStore | undefined;
@@ -228,7 +231,10 @@ export class AlertExchange {
   }
 
   onView({ members }: ClusterView): void {
-    const sources = members.filter(({ isSelf, exchangesAlerts }) => !isSelf && exchangesAlerts === true);
+    const sources = members.filter(
+      ({ name, isSelf, exchangesAlerts }) =>
+        !isSelf && exchangesAlerts === true && !this.#deps.hasOtherClock(name),
+    );
     const there = new Set(sources.filter(({ isAbsent }) => !isAbsent).map(({ name }) => name));
     this.#sources = sources.map(({ name }) => name);
     for (const [name, { questions }] of this.#peers) {

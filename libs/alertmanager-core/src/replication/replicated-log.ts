@@ -339,13 +339,13 @@ export class ReplicatedLog {
     this.#deps.committer.enqueue(kind, row, { resolve: onStored, reject }, when);
   }
 
-  /** Removes expired entries from memory. `earliestMs`, 0 or less, is the offset of the earliest clock that may be right. */
-  collectGarbage(earliestMs: number): void {
+  /** Removes expired entries from memory. */
+  collectGarbage(): void {
     const { clock, meter } = this.#deps;
     const now = clock.wall();
     const startedAt = clock.mono();
     // Without its entry, a new episode gets the notification id of the last one, which receivers may still know.
-    this.nflog.gc(now, now + earliestMs - outcomeKeptMs);
+    this.nflog.gc(now, now - outcomeKeptMs);
     const between = clock.mono();
     meter.observe(stateMetrics.nflogGc, (between - startedAt) / 1000, {});
     try {

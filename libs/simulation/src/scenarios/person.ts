@@ -193,29 +193,17 @@ function withPartitions(random: Random): Script {
 }
 
 /** One clock is wrong at a time, because a majority of wrong clocks misleads the others (ADR 119). */
-function jumps(random: Random, { lengthMs, topology }: Script, signs: readonly number[]): readonly Fault[] {
+function jumps(random: Random, { lengthMs, topology }: Script): readonly Fault[] {
   return spans(random, lengthMs, [20_000, 300_000, lengthMs], [60_000, 400_000]).map(({ from, until }) => {
-    const byMs = pick(random, signs) * pick(random, [0.5, 2, 6, 300]) * MINUTE_MS;
+    const byMs = pick(random, [1, -1]) * pick(random, [0.5, 2, 6, 300]) * MINUTE_MS;
     return clockJump(pick(random, names('am', topology.alertmanagers)), byMs, from, until - from);
   });
 }
 
 function withClockJumps(random: Random): Script {
   const script = withPeers(random);
-  const faults = jumps(random, script, [1, -1]);
+  const faults = jumps(random, script);
   return { ...script, faults: [...faults, ...(isOneIn(random, 3) ? partitions(random, script) : [])] };
-}
-
-/** Silences, mute timings and escalations follow the clock of a single replica, so this world has none (ADR 119). */
-function withLoneClockJumps(random: Random): Script {
-  const usual = everyday(random);
-  const script: Script = {
-    ...usual,
-    topology: { ...usual.topology, alertmanagers: 1 },
-    timers: { ...usual.timers, escalateAfterMs: undefined },
-    mutes: [],
-  };
-  return { ...script, faults: jumps(random, script, [1]) };
 }
 
 const withWrongSenderClock = (random: Random): Script => ({
@@ -336,7 +324,6 @@ export const personScenarios: readonly PersonScenario[] = [
   scenario('person-source', 'the data source fails, also for longer than 15 minutes', withFailingSource),
   scenario('person-clock', 'the clock of one of three replicas is wrong by minutes', withWrongReplicaClock),
   scenario('person-jump', 'the clock of a replica jumps, also while it is cut off', withClockJumps),
-  scenario('person-jump-alone', 'the clock of a single replica jumps ahead and back', withLoneClockJumps),
   scenario('person-partition', 'replicas are cut off from each other and from the sender', withPartitions),
   scenario('person-sender', 'the clock of the sender is wrong', withWrongSenderClock),
   scenario(

@@ -1,0 +1,23 @@
+/**
+ * A scheduler says when it sent a batch. So its ends can be told from repeats that have expired on their way, and can be
+ * converted to our clock. The HTTP API has no such field, and its times are taken as they are written.
+ */
+import { CLOCK_TOLERANCE_MS, isEndedBySender } from '@tocsin/alerting';
+import { CLOCKS_AGREE_MS } from '@tocsin/cluster';
+import { compareInstants, instantOf, msOf, type Alert, type Instant } from '@tocsin/model';
+
+/** A firing alert lasts at least this long after its arrival. A closer end would mean that its sender has resolved it. */
+const FIRING_MIN_MS = CLOCK_TOLERANCE_MS + 1_000;
+
+/** Returns the alert with an end by our clock. A firing alert stays firing, however late it arrives. */
+export function sinceReceipt(alert: Alert, sentAt: Instant, held: Alert | undefined): Alert {
+  if (compareInstants(alert.endsAt, sentAt) <= 0) {
+    if (isEndedBySender(alert)) return alert;
+    // Senders repeat an end for minutes, which must not move it.
+    return { ...alert, endsAt: held !== undefined && isEndedBySender(held) ? held.endsAt : alert.updatedAt };
+  }
+  const [end, now] = [msOf(alert.endsAt), msOf(alert.updatedAt)];
+  const lagMs = now - msOf(sentAt);
+  const ownEnd = Math.max(Math.abs(lagMs) > CLOCKS_AGREE_MS ? end + lagMs : end, now + FIRING_MIN_MS);
+  return ownEnd === end ? alert : { ...alert, endsAt: instantOf(ownEnd) };
+}
