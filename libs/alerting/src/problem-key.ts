@@ -9,7 +9,7 @@
  *
  * Why: docs/adr/0141-a-problem-has-one-name.md
  */
-import { isMarkedAsHeartbeat, LabelSet } from '@tocsin/model';
+import { isHeartbeat, LabelSet } from '@tocsin/model';
 
 /** The part of a group that identifies a problem. */
 export interface ProblemGroup {
@@ -25,19 +25,17 @@ interface ProblemIdentity {
   readonly labels: LabelSet;
 }
 
-const NO_TROUBLE = /^(?:watchdog|dead-?man'?s-?(?:snitch|switch)|infoinhibitor)$/i;
-
-/** Heartbeats report no trouble. They show that alerting works, or exist only to inhibit other alerts. */
-export const isHeartbeatAlert = (labels: LabelSet): boolean =>
-  isMarkedAsHeartbeat(labels) ||
-  labels.get('severity') === 'none' ||
-  NO_TROUBLE.test(labels.get('alertname') ?? '');
-
 export const alertNameOf = (labels: LabelSet): string => labels.get('alertname') ?? '';
 
-/** Returns undefined for a heartbeat. The label `groupBy` replaces the group labels. */
+/** Heartbeats report no trouble. Neither do alerts that exist only to inhibit others, or to be looked at. */
+export const isNoProblem: typeof isHeartbeat = (labels, watchdogs) =>
+  isHeartbeat(labels, watchdogs) ||
+  labels.get('severity') === 'none' ||
+  alertNameOf(labels) === 'InfoInhibitor';
+
+/** Returns undefined if `isNoProblem`. The label `groupBy` replaces the group labels. */
 export function problemOf(alert: LabelSet, groups: AlertGroups, groupBy = ''): ProblemIdentity | undefined {
-  if (isHeartbeatAlert(alert)) return undefined;
+  if (isNoProblem(alert)) return undefined;
   const place = groupBy === '' ? mostDetailed(groups) : LabelSet.of([[groupBy, alert.get(groupBy) ?? '']]);
   const labels = place.has('alertname')
     ? place

@@ -11,7 +11,6 @@ export { exchangeMetrics } from './replication/exchange-metrics.ts';
 export type { MetricFeature } from './metrics/feature-meter.ts';
 export { TenantStates, type CoreFeature } from './feature.ts';
 export type { Group } from './groups/group.ts';
-export { isHeartbeat } from './alerts/heartbeat.ts';
 export type { Attempt, DraftedNotification, Hooks, MessageContent, Notifier } from './hooks.ts';
 export {
   integrationErrors,

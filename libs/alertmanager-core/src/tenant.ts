@@ -7,7 +7,7 @@
 import { Inhibitor, Nflog, compileMatcher, type NflogEntry } from '@tocsin/alerting';
 import type { ChannelEntry } from '@tocsin/cluster';
 import { AppError, type GroupCommitter, type StateStore, type WallMs } from '@tocsin/kernel';
-import type { Alert, Fingerprint, Tenant } from '@tocsin/model';
+import { isHeartbeat, type Alert, type Fingerprint, type Tenant } from '@tocsin/model';
 import { alertEvents } from './alerts/alert-events.ts';
 import type { AlertRelabelling } from './alerts/alert-relabelling.ts';
 import { versionWhenOver } from './alerts/alert-state.ts';
@@ -16,7 +16,6 @@ import { AlertnameLimit } from './alerts/alertname-limit.ts';
 import type { CheckedConfiguration } from './configuration/checked-configuration.ts';
 import type { Dispatcher } from './groups/dispatcher.ts';
 import { GroupSchedules } from './groups/group-schedules.ts';
-import { isHeartbeat } from './alerts/heartbeat.ts';
 import { TenantHooks, type Hooks } from './hooks.ts';
 import { IntakeFigures } from './alerts/intake-figures.ts';
 import { MeasuredSilences } from './muting/measured-silences.ts';

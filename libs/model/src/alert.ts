@@ -1,6 +1,7 @@
 import type { WallMs } from '@tocsin/kernel';
 import { compareInstants, instantOf, type Instant } from './instant.ts';
 import type { LabelSet } from './label-set.ts';
+import type { Matcher } from './matcher.ts';
 
 /** Called organisation in Grafana. The default tenant has an empty name. */
 export type Tenant = string;
@@ -32,12 +33,20 @@ export const INHIBITS_UNTIL_ANNOTATION = 'source_outage_inhibits_until';
 
 export const isHeldInOutage = ({ annotations }: Alert): boolean => annotations.has(INHIBITS_UNTIL_ANNOTATION);
 
-/** The alerts that kube-prometheus and its predecessor fire all the time. */
-const HEARTBEAT_NAMES: ReadonlySet<string | undefined> = new Set(['Watchdog', 'DeadMansSwitch']);
+const HEARTBEAT_NAME = /^watchdog$|dead[\W_]?man\W?s?[\W_]?s(?:witch|nitch)$/i;
 
-/** Whether the labels mark an alert that always fires, so that somebody notices when it stops. */
-export const isMarkedAsHeartbeat = (labels: LabelSet): boolean =>
-  HEARTBEAT_NAMES.has(labels.get('alertname')) || labels.get('heartbeat') === 'true';
+/**
+ * Whether the alert always fires, so that somebody notices when it stops.
+ *
+ * @param watchdogs The section `watchdogs` of the configuration, which a scheduler does not have.
+ */
+export const isHeartbeat = (
+  labels: LabelSet,
+  watchdogs: readonly { readonly matchers: readonly Matcher[] }[] = [],
+): boolean =>
+  HEARTBEAT_NAME.test(labels.get('alertname') ?? '') ||
+  labels.get('heartbeat') === 'true' ||
+  watchdogs.some(({ matchers }) => matchers.every((each) => each.matches(labels.get(each.name) ?? '')));
 
 /**
  * A scheduler adds this annotation to the alerts of rules that have a dashboard. The value is the address of Grafana,

@@ -1,14 +1,7 @@
 /** The destinations in the configuration of a tenant, and their metrics. */
-import {
-  isHeartbeatAlert,
-  matchesAll,
-  schemaOfType,
-  type Configuration,
-  type IntegrationConfig,
-} from '@tocsin/alerting';
+import { matchesAll, schemaOfType, type Configuration, type IntegrationConfig } from '@tocsin/alerting';
 import { assert, type Meter } from '@tocsin/kernel';
-import type { LabelSet, Tenant } from '@tocsin/model';
-import { isHeartbeat } from '../alerts/heartbeat.ts';
+import { isHeartbeat, type LabelSet, type Tenant } from '@tocsin/model';
 import { settingsOf } from '../configuration/integration-settings.ts';
 import type { Group } from '../groups/group.ts';
 import { Addresses } from './addresses.ts';
@@ -87,7 +80,7 @@ export class Destinations {
           storms.get(stormKey) ?? this.#storms.get(stormKey) ?? new Storm(destination, perMinute, this.#deps);
         storms.set(stormKey, storm);
         const mustNotWait = (alert: LabelSet): boolean =>
-          matchesAll(critical, alert) || isHeartbeatAlert(alert) || isHeartbeat(alert, watchdogs);
+          matchesAll(critical, alert) || isHeartbeat(alert, watchdogs);
         const isUrgent = ({ alerts }: Group): boolean =>
           [...alerts.values()].some((alert) => mustNotWait(alert.labels));
         this.#stormRules.set(each, { storm, isUrgent });

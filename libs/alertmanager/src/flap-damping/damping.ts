@@ -9,15 +9,10 @@ import {
   type DelayedEnds,
   type NflogEntry,
 } from '@tocsin/alerting';
-import {
-  entriesOf,
-  isHeartbeat,
-  refsOf,
-  type Group,
-  type TenantAlertmanager,
-} from '@tocsin/alertmanager-core';
+import { entriesOf, refsOf, type Group, type TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { WallMs } from '@tocsin/kernel';
 import {
+  isHeartbeat,
   isResolvedAt,
   isSameReceiver,
   msOf,

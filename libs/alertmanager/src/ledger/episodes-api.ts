@@ -9,7 +9,7 @@
 import {
   groupLabels,
   hasProblemKey,
-  isHeartbeatAlert,
+  isNoProblem,
   matchRoutes,
   type RouteNode,
   type Episode,
@@ -60,7 +60,7 @@ export async function episodePage(
   const matchers = parseFilter(input.filter, parts.settings.matcherMode);
   const isWanted = (labels: LabelSet): boolean =>
     isInScope(request.scope, labels) &&
-    (heartbeats || !isHeartbeatAlert(labels)) &&
+    (heartbeats || !isNoProblem(labels, tenant.configuration.watchdogs)) &&
     (problem === undefined || isInProblem(problem, tenant.configuration.route, labels));
   const [own, cutAt, others] = await Promise.all([
     ownEpisodes(tenant, { ...period, fingerprint, matchers, isWanted, withAnnotations: details }),

@@ -1,5 +1,5 @@
 /** `GET /api/v2/tocsin/notifications` lists what was sent, newest first. With `id`, it adds the messages. */
-import { alertNameOf, isHeartbeatAlert } from '@tocsin/alerting';
+import { alertNameOf, isNoProblem } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import {
   getNotifications,
@@ -93,12 +93,12 @@ function withEndedAsFailed({ alerts, parts }: TenantAlertmanager, found: Notific
 
 /** The ledger has no labels of alerts, but heartbeats keep firing. */
 const isHeartbeat = (
-  { alerts }: TenantAlertmanager,
+  { alerts, configuration }: TenantAlertmanager,
   { fingerprints, groupLabels }: SentNotification,
 ): boolean =>
   fingerprints.length > 0 &&
   fingerprints.every((each) =>
-    isHeartbeatAlert(alerts.get(each)?.labels ?? LabelSet.fromObject(groupLabels)),
+    isNoProblem(alerts.get(each)?.labels ?? LabelSet.fromObject(groupLabels), configuration.watchdogs),
   );
 
 function alertNamesOf(

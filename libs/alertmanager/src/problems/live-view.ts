@@ -22,7 +22,7 @@ import {
 } from '@tocsin/alerting';
 import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { Timers, WallMs } from '@tocsin/kernel';
-import { isResolvedAt, msOf, type Alert, type Fingerprint } from '@tocsin/model';
+import { isHeartbeat, isResolvedAt, msOf, type Alert, type Fingerprint } from '@tocsin/model';
 import { memberOf, type AlertQuery } from '../common/alert-query.ts';
 import { inSlices } from '../http/slices.ts';
 import { rankOf } from '../http/urgency.ts';
@@ -147,7 +147,12 @@ export class LiveView {
     if (change === 1) this.#members.set(fingerprint, member);
     else this.#members.delete(fingerprint);
     this.#tallyOfAll?.count(member, change);
-    if (!this.#index.count(member, change))
+    // A reload gives each member new groups, so it is counted again with the new `watchdogs`.
+    const isLeftOut =
+      change === 1
+        ? isHeartbeat(member.alert.labels, this.#tenant.configuration.watchdogs)
+        : this.heartbeats.has(member);
+    if (isLeftOut || !this.#index.count(member, change))
       return void this.heartbeats[change === 1 ? 'add' : 'delete'](member);
     this.tally.count(member, change);
     if (!isUnsuppressed(member)) return;

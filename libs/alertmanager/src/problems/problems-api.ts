@@ -23,7 +23,7 @@ import type {
   ShownProblem,
 } from '@tocsin/api';
 import { areMatchersInScope, type HttpRequest, type WallMs } from '@tocsin/kernel';
-import { iso, msOf, type Alert } from '@tocsin/model';
+import { isHeartbeat, iso, msOf, type Alert } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import type { AckSource } from '../acks/per-problem.ts';
 import { ackOfProblem, isUnacknowledged } from '../acks/problem-acks.ts';
@@ -61,6 +61,7 @@ export async function problemPage(
     isStarting: !tenant.isGateOpen,
     silences: activeSilences(tenant, request, view.at),
     acks,
+    isHeartbeat: ({ labels }) => isHeartbeat(labels, tenant.configuration.watchdogs),
     newestOf: (alert) => tenant.alerts.get(alert.labels.fingerprint) ?? alert,
     ofFeatures: (context) => factsOf(tenant, context),
     receiversOf(problems) {
@@ -79,6 +80,7 @@ interface Facts extends AckSource {
   readonly all: LiveView;
   readonly isStarting: boolean;
   readonly silences: number;
+  readonly isHeartbeat: (alert: Alert) => boolean;
   readonly newestOf: (alert: Alert) => Alert;
   readonly ofFeatures: (context: ProblemContext) => ProblemFacts;
   readonly receiversOf: (problems: readonly Problem<Group>[]) => readonly NotifiedReceiver[];
@@ -136,6 +138,7 @@ function lastHeartbeat(facts: Facts): Pick<ProblemPage, 'heartbeat'> {
   let last: Alert | undefined;
   for (const member of facts.all.heartbeats) {
     const alert = facts.newestOf(member.alert);
+    if (!facts.isHeartbeat(alert)) continue;
     if (last === undefined || msOf(alert.updatedAt) > msOf(last.updatedAt)) last = alert;
   }
   return last === undefined

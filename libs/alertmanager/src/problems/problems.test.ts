@@ -14,6 +14,7 @@ describe('the list of problems', () => {
           { receiver: 'team' },
         ],
         more: {
+          watchdogs: [{ matchers: ['alertname="Pulse"'], for: '1h' }],
           inhibit_rules: [
             { source_matchers: ['alertname="DatabaseDown"'], target_matchers: ['alertname="Slow"'] },
           ],
@@ -134,6 +135,19 @@ describe('the list of problems', () => {
     for (const sort of ['name', 'labels', 'since'])
       expect(await namesBy(sort)).toBe('backup,DatabaseDown,DiskFull');
     expect(await namesBy('alerts')).toBe('DiskFull,DatabaseDown,backup');
+  });
+
+  it('leaves out what is no problem, but only takes a heartbeat as evidence', async () => {
+    const alertmanager = await incident();
+    const { counts } = await pageOf(alertmanager);
+    for (const labels of [{ alertname: 'Pulse' }, { alertname: 'InfoInhibitor' }, { severity: 'none' }]) {
+      await alertmanager.post({ labels });
+      await alertmanager.run(10 * SECOND);
+    }
+    expect(await pageOf(alertmanager)).toMatchObject({
+      counts: { ...counts, heartbeats: 3 },
+      heartbeat: { name: 'Pulse' },
+    });
   });
 
   it('says when the last heartbeat was received, also if the list is filtered, until it ends', async () => {

@@ -18,7 +18,7 @@ import { isHeldAt, readsSeries, unwatched, watchSource } from '@tocsin/evaluatio
 import type { OutageChange, SourceOutage, SourceSize, SourceWatch } from '@tocsin/evaluation';
 import { AppError, messageOf, parseJson } from '@tocsin/kernel';
 import type { Cancel, Seams, WallMs } from '@tocsin/kernel';
-import { INHIBITS_UNTIL_ANNOTATION, isMarkedAsHeartbeat, LabelSet } from '@tocsin/model';
+import { INHIBITS_UNTIL_ANNOTATION, isHeartbeat, LabelSet } from '@tocsin/model';
 import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 import type { Emit } from '../emitter.ts';
 import { SOURCES } from '../rules/instance-store.ts';
@@ -55,7 +55,7 @@ export const canBeHeld = (
   { labels, name }: { readonly labels: LabelSet; readonly name: string },
   expressions: readonly string[],
 ): boolean =>
-  !isMarkedAsHeartbeat(labels.merge(LabelSet.of([['alertname', name]]))) &&
+  !isHeartbeat(labels.merge(LabelSet.of([['alertname', name]]))) &&
   expressions.some((expr) => expr === '' || readsSeries(expr));
 
 /** The guard of rules whose alerts are never held. */

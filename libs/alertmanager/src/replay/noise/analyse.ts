@@ -7,7 +7,7 @@
  *
  * Why: docs/adr/0176-a-remedy-is-a-replayed-child-route.md
  */
-import { alertNameOf, isHeartbeatAlert, matchesAll, type Recording } from '@tocsin/alerting';
+import { alertNameOf, isNoProblem, type Recording } from '@tocsin/alerting';
 import { AppError } from '@tocsin/kernel';
 import { iso, type LabelSet } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
@@ -80,8 +80,7 @@ export async function analyseNoise(options: NoiseOptions): Promise<NoiseReport> 
   const heartbeats = new Set<string>();
   const tally = new Tally(replayed, timeZone, ({ labels }) => {
     if (isShown?.(labels) === false) return false;
-    const isHeartbeat =
-      isHeartbeatAlert(labels) || watchdogs.some(({ matchers }) => matchesAll(matchers, labels));
+    const isHeartbeat = isNoProblem(labels, watchdogs);
     if (isHeartbeat) heartbeats.add(alertNameOf(labels));
     return !isHeartbeat;
   });
