@@ -16,11 +16,12 @@
  * Why: docs/adr/0158-alerts-carry-the-notification-settings-of-their-rule.md
  */
 import {
-  decodeProvisioningFile,
   notificationSettingsOf,
   ROUTE_ANNOTATION,
   ROUTE_LABELS,
   routingLabels,
+  fieldAt,
+  interpolated,
 } from '@tocsin/evaluation';
 import type { NotificationSettings } from '@tocsin/evaluation';
 import { createMatcher, formatMatchers, goQuote, LabelSet } from '@tocsin/model';
@@ -28,7 +29,7 @@ import { DocumentErrors, documentOf, Field } from '@tocsin/settings';
 import type { DocNode, VariableLookup } from '@tocsin/settings';
 import { encodeUtf8, sha256Hex } from '@tocsin/wire';
 import type { Configuration, RouteNode, RuleRoutes } from '../configuration.ts';
-import { listAt, mapAt } from './nodes.ts';
+import { entryOf, itemsOf } from './nodes.ts';
 
 export interface RuleSettings {
   /** Title of the rule. */
@@ -41,16 +42,15 @@ export function ruleSettingsIn(
   groups: readonly DocNode[],
   variables: VariableLookup,
 ): readonly RuleSettings[] {
-  const [at] = groups;
-  if (at === undefined) return [];
-  return decodeProvisioningFile(mapAt(at, [['groups', listAt(at, groups)]]), variables).groups.flatMap(
-    ({ rules }) =>
-      rules.flatMap((rule) =>
-        rule.kind === 'grafana-alerting' && rule.notificationSettings !== undefined
-          ? [{ rule: rule.name, settings: rule.notificationSettings }]
-          : [],
-      ),
-  );
+  const rules = groups.flatMap((group) => itemsOf(entryOf(group, 'rules')));
+  return rules.flatMap((node) => {
+    const errors = new DocumentErrors();
+    const rule = Field.root(interpolated(node, 'groups.rules', variables, errors), errors);
+    const settings = notificationSettingsOf(fieldAt(rule, 'notification_settings'));
+    const isRecording = fieldAt(rule, 'record')?.isNull === false;
+    const title = fieldAt(rule, 'title')?.string() ?? '';
+    return settings === undefined || isRecording || errors.list.length > 0 ? [] : [{ rule: title, settings }];
+  });
 }
 
 /** Grafana adds these labels to the `group_by` of a rule. */

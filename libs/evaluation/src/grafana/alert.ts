@@ -4,10 +4,11 @@ import type { LabelPair } from '@tocsin/model';
 import { formatFloat } from '@tocsin/templating';
 import { labelText } from '../expressions/condition-result.ts';
 import type { CapturedValues } from '../expressions/condition-result.ts';
-import { EXPRESSION_SOURCE, ROUTE_ANNOTATION, ROUTE_LABELS } from './rule.ts';
+import { EXPRESSION_SOURCE } from './rule.ts';
 import type { GrafanaAlertRule, GrafanaQuery } from './rule.ts';
 import { encodeNotificationSettings } from './rule-encoder.ts';
 import type { GrafanaInstance } from './state.ts';
+import { ROUTE_ANNOTATION, ROUTE_LABELS } from './notification-settings.ts';
 
 /** Only the series of classic conditions have refIds that the rule does not contain. */
 function typeOf(refId: string, data: readonly GrafanaQuery[]): string {

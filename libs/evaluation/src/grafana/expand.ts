@@ -14,9 +14,10 @@ import type { GrafanaTemplateData, TemplateBudget, TemplateReserve } from '@tocs
 import { EvaluationBudget } from '../evaluation-budget.ts';
 import type { ConditionResult } from '../expressions/condition-result.ts';
 import { templateValue } from './alert.ts';
-import { EMPTY_NAME, ROUTE_LABELS } from './rule.ts';
-import type { GrafanaAlertRule, NotificationSettings } from './rule.ts';
+import { EMPTY_NAME } from './rule.ts';
+import type { GrafanaAlertRule } from './rule.ts';
 import type { GrafanaResult } from './state.ts';
+import { ROUTE_LABELS, routingLabels } from './notification-settings.ts';
 
 interface ExpandedResults {
   readonly results: readonly GrafanaResult[];
@@ -167,18 +168,4 @@ function originOf({ failure, labels, state }: ConditionResult): LabelSet {
   return state === 'NoData'
     ? labels.filter((name) => name === 'datasource_uid' || name === 'ref_id')
     : LabelSet.empty;
-}
-
-/** The labels that lead the alert to the routes of the rule's own notification settings. */
-export function routingLabels(settings: NotificationSettings | undefined): readonly LabelPair[] {
-  if (settings === undefined) return [];
-  const { policy, receiver, ...others } = settings;
-  if (policy !== undefined) return [[ROUTE_LABELS.policy, policy]];
-  const isOnlyReceiver = Object.values(others).every((value) => String(value ?? '') === '');
-  const hash = LabelSet.of([['settings', JSON.stringify(others)]]).hash;
-  return [
-    [ROUTE_LABELS.marker, 'true'],
-    [ROUTE_LABELS.receiver, receiver],
-    ...(isOnlyReceiver ? [] : [[ROUTE_LABELS.settings, hash] as const]),
-  ];
 }

@@ -14,9 +14,10 @@ import type { DocNode, JsonValue, ReadDocument } from '@tocsin/settings';
 import { encodeUtf8, sha1Hex } from '@tocsin/wire';
 import type { Rule, RuleGroup } from '../rule.ts';
 import { EXPRESSION_SOURCE } from './rule.ts';
-import type { GrafanaGroup, GrafanaQuery, GrafanaRule, NotificationSettings } from './rule.ts';
+import type { GrafanaGroup, GrafanaQuery, GrafanaRule } from './rule.ts';
 import { BASE_INTERVAL_MS } from './rule-decoder.ts';
 import { encodeGrafanaRule } from './rule-encoder.ts';
+import type { NotificationSettings } from './notification-settings.ts';
 
 export interface PrometheusImport {
   readonly orgId: number;

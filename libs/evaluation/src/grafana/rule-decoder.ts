@@ -10,11 +10,11 @@
 import { AppError, messageOf } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import type { LabelPair } from '@tocsin/model';
-import { type DocumentErrors, Field, formatDuration, jsonOf, parseDuration } from '@tocsin/settings';
+import { type DocumentErrors, Field, formatDuration, jsonOf } from '@tocsin/settings';
 import { isWellFormed } from '@tocsin/wire';
 import { Pipeline } from '../expressions/pipeline.ts';
 import { HARMLESS_FIELDS } from '../harmless-fields.ts';
-import { EMPTY_NAME, EXPRESSION_SOURCE, OLD_EXPRESSION_SOURCE, ROUTE_LABELS } from './rule.ts';
+import { EMPTY_NAME, EXPRESSION_SOURCE, OLD_EXPRESSION_SOURCE } from './rule.ts';
 import type {
   ErrorOption,
   GrafanaAlertRule,
@@ -23,11 +23,12 @@ import type {
   GrafanaRecordingRule,
   GrafanaRule,
   NoDataOption,
-  NotificationSettings,
   QueryModel,
 } from './rule.ts';
 import { GROUP_NAMES, MODEL_FIELDS, RULE_NAMES } from './rule-formats.ts';
 import type { Names, RuleField, RuleFormat } from './rule-formats.ts';
+import { durationOf, requiredText, checkName, fieldAt } from './fields.ts';
+import { ROUTE_LABELS, notificationSettingsOf } from './notification-settings.ts';
 
 export interface RuleDecoding {
   readonly format: RuleFormat;
@@ -49,7 +50,6 @@ export interface RuleDecoding {
 /** The base interval of Grafana. Every group interval is a multiple of it. */
 export const BASE_INTERVAL_MS = 10_000;
 const DEFAULT_INTERVAL_MS = 60_000;
-const NAME_MAX = 190;
 /** Checking how they depend on each other takes quadratic time. */
 const QUERIES_MAX = 1000;
 const UID = /^[a-zA-Z0-9_-]{1,40}$/;
@@ -371,29 +371,6 @@ function modelOf(field: Field | undefined): QueryModel {
   return jsonOf(field.node) as QueryModel;
 }
 
-/** Undefined when there are none. */
-export function notificationSettingsOf(field: Field | undefined): NotificationSettings | undefined {
-  if (field === undefined || field.isNull || field.entries() === undefined) return undefined;
-  const listAt = (name: string): readonly string[] =>
-    (fieldAt(field, name)?.items() ?? []).map((each) => each.string() ?? '');
-  const waitAt = <K extends string>(name: string, key: K): Partial<Record<K, number>> => {
-    const ms = durationOf(fieldAt(field, name));
-    return ms === undefined ? {} : ({ [key]: ms } as Partial<Record<K, number>>);
-  };
-  const policy = fieldAt(field, 'policy')?.string() ?? '';
-  if (policy !== '')
-    return { policy, receiver: '', groupBy: [], muteTimeIntervals: [], activeTimeIntervals: [] };
-  return {
-    receiver: requiredText(field, fieldAt(field, 'receiver'), 'a receiver'),
-    groupBy: listAt('group_by'),
-    ...waitAt('group_wait', 'groupWaitMs'),
-    ...waitAt('group_interval', 'groupIntervalMs'),
-    ...waitAt('repeat_interval', 'repeatIntervalMs'),
-    muteTimeIntervals: listAt('mute_time_intervals'),
-    activeTimeIntervals: listAt('active_time_intervals'),
-  };
-}
-
 function writtenTimingsOf(settings: Field | undefined): Pick<GrafanaAlertRule, 'writtenTimings'> {
   // `notificationSettingsOf` reports the errors.
   const quiet = settings && Field.root(settings.node);
@@ -417,12 +394,6 @@ function intervalOf(field: Field | undefined): number {
   return ms;
 }
 
-function durationOf(field: Field | undefined): number | undefined {
-  if (field === undefined || field.isNull || (field.node.kind === 'scalar' && field.node.text === ''))
-    return undefined;
-  return field.parsed(parseDuration);
-}
-
 /** Some clients send null for a missing value. */
 const flagOf = (field: Field | undefined): boolean | undefined =>
   field === undefined || field.isNull ? undefined : field.boolean();
@@ -434,25 +405,6 @@ function textsOf(field: Field | undefined): LabelSet {
       return [name === '' ? EMPTY_NAME : name, value.string() ?? ''];
     }),
   );
-}
-
-function requiredText(owner: Field, field: Field | undefined, what: string): string {
-  const text = field?.string() ?? '';
-  checkName(field ?? owner, text, what);
-  return text;
-}
-
-function checkName(field: Field, text: string, what: string): void {
-  if (text.trim() === '') field.fail(`expected ${what} that is not empty`);
-  else if (text.length > NAME_MAX)
-    field.fail(`expected ${what} of at most ${NAME_MAX} characters, found ${text.length}`);
-}
-
-/** Returns the field at a dotted path, or undefined if it does not exist. */
-export function fieldAt(field: Field, path: string | undefined): Field | undefined {
-  let found: Field | undefined = path === undefined ? undefined : field;
-  for (const name of path?.split('.') ?? []) found = found?.at(name);
-  return found;
 }
 
 /** The UID of a folder is its path, or a hash of the path if that is not a valid UID. */

@@ -3,9 +3,10 @@ import type { LabelSet } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
 import type { JsonValue } from '@tocsin/settings';
 import { OLD_EXPRESSION_SOURCE } from './rule.ts';
-import type { GrafanaGroup, GrafanaQuery, GrafanaRule, NotificationSettings } from './rule.ts';
+import type { GrafanaGroup, GrafanaQuery, GrafanaRule } from './rule.ts';
 import { GROUP_NAMES, RULE_NAMES } from './rule-formats.ts';
 import type { GroupField, Names, RuleField, RuleFormat } from './rule-formats.ts';
+import type { NotificationSettings } from './notification-settings.ts';
 
 type JsonObject = Readonly<Record<string, JsonValue>>;
 
