@@ -7,6 +7,8 @@
  */
 import type { Alert, LabelSet, Matcher, NamedTimeInterval } from '@tocsin/model';
 import type { JsonValue } from '@tocsin/settings';
+import type { ConfigurationWarning } from './configuration/reading.ts';
+import type { IntegrationConfig } from './integrations/integration-config.ts';
 
 export type { JsonValue };
 
@@ -37,14 +39,6 @@ export interface Configuration {
   readonly warnings: readonly string[];
   /** The same warnings with their fields. `warningsOf` returns both forms. */
   readonly warningDetails: readonly ConfigurationWarning[];
-}
-
-export interface ConfigurationWarning {
-  readonly message: string;
-  /** The position in the configuration file. */
-  readonly at?: { readonly line: number; readonly column: number };
-  /** The setting works as it should, but has a successor. */
-  readonly isDeprecation?: true;
 }
 
 export const warningsOf = (
@@ -134,33 +128,6 @@ export interface StormDigest {
 export interface RateLimit {
   readonly count: number;
   readonly perMs: number;
-}
-
-export interface IntegrationConfig {
-  /** Selects the code: `webhook` and so on, or `grafana/webhook` for the types of contact points in Grafana. */
-  readonly type: string;
-  /** The name in the notification log and in metrics: `webhook` in both cases. */
-  readonly integration: string;
-  /** Counts the integrations with this name in the receiver, from 0. */
-  readonly index: number;
-  /** Where the integration is written below the receiver. */
-  readonly place: readonly [list: string, position: number];
-  readonly sendResolved: boolean;
-  /** Tocsin only: also sends the end of alerts that were silenced, inhibited or muted after a notification. */
-  readonly sendResolvedWhenSuppressed?: true;
-  /** Set if a tenant has written it through the API. */
-  readonly isRestricted?: true;
-  /** All other settings, with global values filled in and secrets readable. */
-  readonly settings: JsonValue;
-  /** The settings that name files. The receivers service gets the content of these files. */
-  readonly files: readonly FileSetting[];
-}
-
-/** A setting that names a file. */
-export interface FileSetting {
-  /** `['http_config', 'basic_auth', 'password_file']` */
-  readonly path: readonly string[];
-  readonly file: string;
 }
 
 /**

@@ -1,4 +1,7 @@
 export * from './configuration.ts';
+export * from './integrations/integration-config.ts';
+export * from './configuration/reading.ts';
+export * from './configuration/setting.ts';
 export * from './route.ts';
 export * from './alert-set.ts';
 export * from './replicated-alert.ts';
@@ -18,6 +21,7 @@ export * from './notification/partial-delivery.ts';
 export * from './notification/circuit-breaker.ts';
 export * from './acks/ack.ts';
 export * from './acks/ack-token.ts';
+export * from './mask-ack-tokens.ts';
 export * from './acks/escalation.ts';
 export * from './acks/kept-entry.ts';
 export * from './channel-entry.ts';

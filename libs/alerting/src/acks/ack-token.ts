@@ -15,8 +15,6 @@ interface AckToken {
 
 const PREFIX = 'ack1';
 const TOKEN = /^ack1([0-9a-f]{32})(([0-9a-f]{16})([0-9a-f]{11})([0-9a-f]{11}))$/;
-/** Emails break long lines anywhere, with `=` at the end of the line. */
-const SIGNATURE_IN_MESSAGE = /a(?:=\r\n)?c(?:=\r\n)?k(?:=\r\n)?1(?:(?:=\r\n)?[0-9a-f]){32}/g;
 
 export const groupHashOf = (groupKey: string): string => xxh64Hex(encodeUtf8(groupKey));
 
@@ -41,6 +39,3 @@ export function readAckToken(text: string, secrets: readonly string[]): AckToken
   if (!secrets.some(hasSigned)) return undefined;
   return { groupHash, sentAt: Number.parseInt(sentAt, 16), startedBy: Number.parseInt(startedBy, 16) };
 }
-
-/** Makes the links in a message, an error or a trace useless, because people who may only view can read those. */
-export const maskAckTokens = (message: string): string => message.replace(SIGNATURE_IN_MESSAGE, '<secret>');

@@ -18,12 +18,12 @@
  */
 import type { WallMs } from '@tocsin/kernel';
 import { msOf, type Alert, type ReceiverRef } from '@tocsin/model';
-import type { IntegrationConfig } from '../configuration.ts';
 import { isEpisodeOver, knownStartOf } from '../episodes.ts';
 import type { FlushAlert } from '../group.ts';
 import { isListed, type NflogEntry } from '../nflog-entry.ts';
 import type { DedupAnswer } from '../notification/dedup.ts';
 import { keepingIncidentOpen, type Batch } from '../notification/suppressed-ends.ts';
+import type { IntegrationConfig } from '../integrations/integration-config.ts';
 
 type Entry = Pick<NflogEntry, 'at' | 'firing'>;
 

@@ -14,10 +14,10 @@ import {
   type IntegrationSchema,
 } from '../integrations/index.ts';
 import { readContactPointSettings, readIntegration } from '../integrations/read-integration.ts';
-import type { IntegrationConfig } from '../configuration.ts';
 import type { GlobalConfig } from './global.ts';
 import { readBoolean, readItems, readText, type ReadingContext } from './reading.ts';
 import { filesIn, REDACTED, Secret, settingMap, toJson, type SettingMap } from './setting.ts';
+import type { IntegrationConfig } from '../integrations/integration-config.ts';
 
 export const CONTACT_POINT_KEY = 'grafana_managed_receiver_configs';
 

@@ -4,8 +4,7 @@
  */
 import { AppError } from '@tocsin/kernel';
 import { goQuote } from '@tocsin/model';
-import { Field, DocumentErrors, type DocNode } from '@tocsin/settings';
-import type { JsonValue } from '../configuration.ts';
+import { Field, DocumentErrors, type DocNode, type JsonValue } from '@tocsin/settings';
 import {
   checkAtMostOne,
   readBoolean,

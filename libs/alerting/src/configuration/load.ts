@@ -13,11 +13,17 @@ import { assert } from '@tocsin/kernel';
 import { goQuote, MAX_COMPILE_COST, sharePatternBudget, type MatcherMode } from '@tocsin/model';
 import { Field, DocumentErrors, type DocNode } from '@tocsin/settings';
 import { encodeUtf8, md5 } from '@tocsin/wire';
-import { warningsOf, type Configuration, type ConfigurationWarning } from '../configuration.ts';
+import { warningsOf, type Configuration } from '../configuration.ts';
 import { readEventRecorder } from './event-recorder.ts';
 import { readGlobal } from './global.ts';
 import { readInhibitRule } from './inhibit-rules.ts';
-import { readItems, readStrings, setField, type ReadingContext } from './reading.ts';
+import {
+  readItems,
+  readStrings,
+  setField,
+  type ReadingContext,
+  type ConfigurationWarning,
+} from './reading.ts';
 import { checkFallbacks, readReceiver, type ReadReceiver } from './receivers.ts';
 import {
   checkReferences,

@@ -7,7 +7,6 @@ import { formatDuration, parseDuration } from '@tocsin/settings';
 import type { Field } from '@tocsin/settings';
 import { FileName, Secret, SECRET_TOKEN, type Setting } from './setting.ts';
 import { checkHttpUrl, maskPassword, parseUrl } from './url.ts';
-import type { ConfigurationWarning } from '../configuration.ts';
 
 /** What the readers share in addition to the document. */
 export interface ReadingContext {
@@ -129,3 +128,11 @@ export function checkAtMostOne(field: Field, names: string, settings: readonly u
 
 /** An absent list is empty. */
 export const readItems = (field: Field | undefined): readonly Field[] => setField(field)?.items() ?? [];
+
+export interface ConfigurationWarning {
+  readonly message: string;
+  /** The position in the configuration file. */
+  readonly at?: { readonly line: number; readonly column: number };
+  /** The setting works as it should, but has a successor. */
+  readonly isDeprecation?: true;
+}

@@ -3,7 +3,7 @@ import { AppError, assert } from '@tocsin/kernel';
 import { createMatcher, goQuote, LabelSet } from '@tocsin/model';
 import { formatDuration, parseDuration } from '@tocsin/settings';
 import type { Field } from '@tocsin/settings';
-import type { IntegrationConfig, RateLimit, ReceiverConfig, StormDigest } from '../configuration.ts';
+import type { RateLimit, ReceiverConfig, StormDigest } from '../configuration.ts';
 import { CONTACT_POINT_KEY, readContactPoint } from './contact-point.ts';
 import type { GlobalConfig } from './global.ts';
 import { readMatchers } from './matchers.ts';
@@ -20,6 +20,7 @@ import {
 import { filesIn, settingMap, toJson, type Setting, type SettingMap } from './setting.ts';
 import { integrationSchemas, schemaOfType } from '../integrations/index.ts';
 import { readIntegration, type ReadIntegration } from '../integrations/read-integration.ts';
+import type { IntegrationConfig } from '../integrations/integration-config.ts';
 
 /** Alertmanager notifies a receiver's integrations in this order. */
 const ORDER: readonly string[] = [

@@ -2,8 +2,7 @@
  * A part of the configuration in its original order, with secrets marked. Receivers get the secrets, while users
  * see a text in which they are masked.
  */
-import { formatYaml, type YamlValue } from '@tocsin/settings';
-import type { FileSetting, JsonValue } from '../configuration.ts';
+import { formatYaml, type YamlValue, type JsonValue } from '@tocsin/settings';
 
 /** Replaces every secret in rendered text, and is accepted as a secret when that text is loaded again. */
 export const SECRET_TOKEN = '<secret>';
@@ -109,3 +108,10 @@ export function withFileContents(
 }
 
 type JsonObject = Record<string, JsonValue>;
+
+/** A setting that names a file. */
+export interface FileSetting {
+  /** `['http_config', 'basic_auth', 'password_file']` */
+  readonly path: readonly string[];
+  readonly file: string;
+}

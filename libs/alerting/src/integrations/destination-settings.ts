@@ -1,7 +1,8 @@
 /** Finds the settings that an integration declares as its `destination`. */
-import type { IntegrationConfig, JsonValue } from '../configuration.ts';
+import type { JsonValue } from '@tocsin/settings';
 import { schemaOfType } from './index.ts';
 import type { IntegrationSchema } from './setting-rows.ts';
+import type { IntegrationConfig } from './integration-config.ts';
 
 /** Whether `path`, such as `responders.0.name`, is one of the `declared` paths or lies below one. */
 export const isWithin = (declared: readonly string[], path: string): boolean =>

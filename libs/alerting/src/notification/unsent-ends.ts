@@ -20,11 +20,11 @@
  * Why: docs/adr/0117-episodes.md
  */
 import { addMs, type AlertHash, type Instant } from '@tocsin/model';
-import type { IntegrationConfig } from '../configuration.ts';
 import { isEndDue, type FlushAlert } from '../group.ts';
 import { encodeNflogEntry } from '../nflog-codec.ts';
 import { isListed, type NflogEntry } from '../nflog-entry.ts';
 import type { Batch } from './suppressed-ends.ts';
+import type { IntegrationConfig } from '../integrations/integration-config.ts';
 
 /**
  * An entry becomes this much later for each alert that is removed. Reminders stay due at the same time, and replicas

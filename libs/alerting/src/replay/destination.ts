@@ -8,12 +8,13 @@
  * only the name and the other one only the value, or if a secret is masked, the answer is `unknown`.
  */
 import { compareUtf8 } from '@tocsin/wire';
-import type { Configuration, IntegrationConfig, JsonValue } from '../configuration.ts';
+import type { Configuration, JsonValue } from '../configuration.ts';
 import { SECRET_TOKEN } from '../configuration/setting.ts';
 import { contentHash } from '../content-hash.ts';
 import { choosesDestination, isWithin, leavesOf } from '../integrations/destination-settings.ts';
 import { schemaOfType } from '../integrations/index.ts';
 import { withVariableNames } from './missing-variables.ts';
+import type { IntegrationConfig } from '../integrations/integration-config.ts';
 
 /** A masked secret has neither field. */
 interface Compared {

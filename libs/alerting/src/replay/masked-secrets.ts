@@ -9,9 +9,10 @@
  * also recognised by that text, such as `${SLACK_URL}`.
  */
 import { append } from '@tocsin/kernel';
-import type { Configuration, IntegrationConfig, JsonValue } from '../configuration.ts';
+import type { Configuration, JsonValue } from '../configuration.ts';
 import { SECRET_TOKEN } from '../configuration/setting.ts';
 import { contentHash } from '../content-hash.ts';
+import type { IntegrationConfig } from '../integrations/integration-config.ts';
 
 const CONFIRMED_CHARS_MIN = 16;
 

@@ -11,7 +11,6 @@
  * stored secret plays no part, because the answer would then confirm guesses.
  */
 import { DocumentErrors, documentOf, Field, type DocNode, type JsonValue } from '@tocsin/settings';
-import type { IntegrationConfig } from '../configuration.ts';
 import { readGlobal } from '../configuration/global.ts';
 import { readItems, type ReadingContext } from '../configuration/reading.ts';
 import { readReceiver } from '../configuration/receivers.ts';
@@ -21,6 +20,7 @@ import { encodePath, isDestination, leavesOf } from '../grafana/changed-destinat
 import { grafanaSchemas, integrationSchemas, integrationType } from '../integrations/index.ts';
 import { readContactPointSettings, readIntegration } from '../integrations/read-integration.ts';
 import { blocksIn, placeOf } from './written-settings.ts';
+import type { IntegrationConfig } from '../integrations/integration-config.ts';
 
 export interface ChangedConfiguration {
   readonly next: DocNode;
