@@ -18,7 +18,7 @@ import { decodeAlertMessage, encodeAlertMessage } from './channel/alert-messages
 import type { AlertMessage } from './channel/alert-messages.ts';
 import type { ReplicaStatus } from './channel/envelope.ts';
 import { LeaseBoard } from './lease/lease-board.ts';
-import type { Examination } from './doctor/report.ts';
+import type { Examination } from './probes/examination.ts';
 import { clusterMetrics } from './metrics.ts';
 import type {
   ChannelEntry,

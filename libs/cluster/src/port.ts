@@ -6,7 +6,7 @@
  * engine are in a worker thread (docs/design/README.md).
  */
 import type { HostPort } from '@tocsin/kernel';
-import type { Examination } from './doctor/report.ts';
+import type { Examination } from './probes/examination.ts';
 
 import type { AlertMessage } from './channel/alert-messages.ts';
 import type { ReplicaStatus } from './channel/envelope.ts';

@@ -1,6 +1,5 @@
 /** `tocsin cluster show`: what amtool prints, and below it the members. */
-import { getCluster, type Output } from '@tocsin/api';
-import type { MemberReport } from '@tocsin/cluster';
+import { getCluster, type Output, type MemberReport } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 import { ifNotFound } from '../alertmanager-client.ts';

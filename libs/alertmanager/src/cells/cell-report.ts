@@ -1,8 +1,7 @@
 /** What a replica says about the cells to `tocsin doctor`, and to the console service. */
 import { CELL_LEASE_MS, obstacleOf, type CellState } from '@tocsin/alerting';
 import type { AlertmanagerCore } from '@tocsin/alertmanager-core';
-import { getCellTable } from '@tocsin/api';
-import type { CellReport } from '@tocsin/cluster';
+import { getCellTable, type CellReport } from '@tocsin/api';
 import { AppError, hasEverywhere, messageOf } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import { handle } from '../http/handle.ts';

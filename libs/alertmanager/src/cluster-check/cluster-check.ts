@@ -10,7 +10,7 @@ import {
   type AlertmanagerCore,
   type TenantAlertmanager,
 } from '@tocsin/alertmanager-core';
-import type { ReplicaDetails } from '@tocsin/api';
+import type { ReplicaDetails, MemberReport } from '@tocsin/api';
 import {
   checkNames,
   findingsOf,
@@ -20,7 +20,6 @@ import {
   type DatabaseReplica,
   type Examination,
   type Finding,
-  type MemberReport,
   type ReplicaHealth,
 } from '@tocsin/cluster';
 import {

@@ -7,7 +7,8 @@
  * some replicas may miss the message, and because `--cluster.peer` may still name it.
  */
 import type { RecordTable, ReplicaNames, ReplicatedRecords } from '@tocsin/alertmanager-core';
-import type { ClusterView, Examination, Member, MissingMember } from '@tocsin/cluster';
+import type { MissingMember } from '@tocsin/api';
+import type { ClusterView, Examination, Member } from '@tocsin/cluster';
 import { AppError, type Clock, type WallMs } from '@tocsin/kernel';
 
 const KEPT_MS = 90 * 24 * 3_600_000;

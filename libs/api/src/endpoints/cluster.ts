@@ -187,6 +187,9 @@ const report = v.object({
 });
 
 export type ShownReport = TypeOf<typeof report>;
+export type MemberReport = ShownReport['members'][number];
+export type MissingMember = NonNullable<ShownReport['missingMembers']>[number];
+export type CellReport = NonNullable<ShownReport['cell']>;
 
 const messageCounts = v.object({
   since: described(

@@ -20,7 +20,7 @@ import { compareUtf8, decodeUtf8, encodeUtf8, NO_BYTES } from '@tocsin/wire';
 import { OWN_CHANNEL } from '../channel/envelope.ts';
 import type { TcpPing } from '../channel/peer-presence.ts';
 import type { GossipConfig } from '../config.ts';
-import type { Examination } from '../doctor/report.ts';
+import type { Examination } from '../probes/examination.ts';
 import { sameBytes } from '../memberlist/address.ts';
 import { startLoop } from '../memberlist/loop.ts';
 import { clusterMetrics } from '../metrics.ts';

@@ -4,8 +4,9 @@
  * Each cell is a cluster of its own, so most checks look at one cell at a time. Otherwise two cells would look like a
  * split cluster whose parts have different alerts. The functions here divide the observations, and compare the cells.
  */
+import type { CellReport } from '@tocsin/api';
 import { compareUtf8 } from '@tocsin/wire';
-import type { CellReport, ObservedReplica, Observations } from './report.ts';
+import type { ObservedReplica, Observations } from './report.ts';
 import { unique } from './scene.ts';
 
 type Replicas = readonly ObservedReplica[];

@@ -1,6 +1,7 @@
+import type { CellReport } from '@tocsin/api';
 import { describe, expect, it } from 'vitest';
 import { findingsOf, findingsWithPorts } from './checks.ts';
-import type { CellReport, ObservedReplica } from './report.ts';
+import type { ObservedReplica } from './report.ts';
 
 it('warns once of a data source that several schedulers may write to', () => {
   const schedulers = ['a', 'b'].map((name) => ({

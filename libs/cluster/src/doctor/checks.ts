@@ -21,17 +21,16 @@ import {
 } from './comparisons.ts';
 import type {
   CheckName,
-  Examination,
   Finding,
   Observations,
   SchedulerReport,
   SchedulerTenant,
   Severity,
-  TcpOutcome,
   TenantReport,
   Unanswered,
 } from './report.ts';
 import { counted, list, Scene, unique, type ObservedAddress } from './scene.ts';
+import type { Examination, TcpOutcome } from '../probes/examination.ts';
 
 interface Check {
   readonly severity: Severity;

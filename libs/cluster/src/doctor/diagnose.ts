@@ -10,19 +10,19 @@
  * Why: docs/adr/0095-doctor-says-what-it-has-checked.md
  */
 import { AppError } from '@tocsin/kernel';
-import type { HostPort, WallMs } from '@tocsin/kernel';
+import type { WallMs } from '@tocsin/kernel';
 import { replicasByCell } from './cells.ts';
 import { checks, findingsOf, lastingLines } from './checks.ts';
 import { coverageOf, type Coverage } from './coverage.ts';
 import type {
   ClusterReport,
-  Examination,
   Finding,
   ObservedReplica,
   Observations,
   SchedulerReport,
   Unanswered,
 } from './report.ts';
+import type { Examine, Examination } from '../probes/examination.ts';
 
 /** The report of an alertmanager after it has examined its peers again. */
 export interface FreshReport extends ClusterReport {
@@ -45,8 +45,7 @@ export interface Servers {
 export interface DiagnoseDeps {
   /** Called before each round, because the replicas behind a console service may change. */
   servers(): Promise<Servers>;
-  /** Examines configured peers and addresses of members from this machine. */
-  examine(peers: readonly string[], members: readonly HostPort[], label: string): Promise<Examination>;
+  readonly examine: Examine;
   wait(ms: number): Promise<void>;
   wall(): WallMs;
 }

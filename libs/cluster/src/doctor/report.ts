@@ -1,22 +1,15 @@
 /** Observations of a cluster and findings about it. `libs/api` declares the reports and explains their fields. */
 import type { ShownReport, ShownScheduler } from '@tocsin/api';
 import type { ClusterView } from '../port.ts';
+import type { Examination } from '../probes/examination.ts';
 
 export type ClusterReport = ShownReport & Pick<ClusterView, 'isFirstSlow'>;
 export type SchedulerReport = ShownScheduler;
 export type SchedulerTenant = NonNullable<SchedulerReport['tenants']>[number];
-export type MemberReport = ClusterReport['members'][number];
-export type MissingMember = NonNullable<ClusterReport['missingMembers']>[number];
 export type DatabaseReplica = NonNullable<ClusterReport['database']>[number];
-export type CellReport = NonNullable<ClusterReport['cell']>;
 export type ReplicaHealth = NonNullable<ClusterReport['health']>;
 export type TenantReport = ReplicaHealth['tenants'][number];
 export type Dependency = NonNullable<ReplicaHealth['receivers']>[number];
-export type Examination = NonNullable<ClusterReport['examination']>;
-export type PeerLookup = Examination['lookups'][number];
-export type PeerProbe = Examination['probes'][number];
-export type TcpOutcome = PeerProbe['tcp'];
-export type ListedMember = NonNullable<PeerProbe['told']>[number];
 
 /** A key of the table in `checks.ts`. */
 export type CheckName = string;

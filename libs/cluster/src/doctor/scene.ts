@@ -7,18 +7,11 @@
  * What replicas observed takes precedence over what the machine of `tocsin doctor` observed, which may be
  * outside their network.
  */
+import type { MemberReport } from '@tocsin/api';
 import type { HostPort } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
-import type {
-  Examination,
-  MemberReport,
-  ObservedReplica,
-  Observations,
-  PeerLookup,
-  PeerProbe,
-  ListedMember,
-  SchedulerReport,
-} from './report.ts';
+import type { ObservedReplica, Observations, SchedulerReport } from './report.ts';
+import type { Examination, PeerLookup, PeerProbe, ListedMember } from '../probes/examination.ts';
 
 /** A replica, or the machine that runs `tocsin doctor`. */
 interface Observer {

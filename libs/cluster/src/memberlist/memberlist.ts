@@ -12,8 +12,8 @@
 import { AppError, ignoreAppError, messageOf, type Seams } from '@tocsin/kernel';
 import type { ByteStream, Cancel, HostPort, PacketLink, Random, StreamLink } from '@tocsin/kernel';
 import { hostPortOf } from './address.ts';
-import { pingerOver } from '../doctor/pinger.ts';
-import type { PingAddress } from '../doctor/pinger.ts';
+import { pingerOver } from '../probes/pinger.ts';
+import type { PingAddress } from '../probes/pinger.ts';
 import { AwaitedReplies } from './awaited-replies.ts';
 import { ThrottledWarnings } from './throttled-warnings.ts';
 import { dialLasting, sendMessage, sendRequest, serveStreams } from './exchange.ts';

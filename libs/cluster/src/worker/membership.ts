@@ -6,7 +6,7 @@
  */
 import type { ByteStream, HostPort } from '@tocsin/kernel';
 import type { TcpPing } from '../channel/peer-presence.ts';
-import type { Examination } from '../doctor/report.ts';
+import type { Examination } from '../probes/examination.ts';
 import type { ConnectionPing } from '../memberlist/prober.ts';
 import type { FirstJoin } from '../peer/readiness-gate.ts';
 import type { ChannelName } from '../port.ts';

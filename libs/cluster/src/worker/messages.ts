@@ -7,7 +7,7 @@
  */
 import type { ErrorCode, HostPort, LogLevel } from '@tocsin/kernel';
 import type { Activity, ReplicaStatus } from '../channel/envelope.ts';
-import type { Examination } from '../doctor/report.ts';
+import type { Examination } from '../probes/examination.ts';
 import type { LeaseKey } from '../lease/leases.ts';
 import type { ChannelEntry, ChannelName, ClusterView, EntryStamp, PeerFacts } from '../port.ts';
 

@@ -1,5 +1,4 @@
-import { getCells } from '@tocsin/api';
-import type { CellReport } from '@tocsin/cluster';
+import { getCells, type CellReport } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { Table } from '../shared/controls.tsx';
 import { useEndpoint } from '../shared/queries.ts';

@@ -1,5 +1,4 @@
-import { deleteMissingMember, type ShownCluster } from '@tocsin/api';
-import type { MemberReport, MissingMember } from '@tocsin/cluster';
+import { deleteMissingMember, type ShownCluster, type MemberReport, type MissingMember } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
 import { Button } from '../shared/controls.tsx';

@@ -2,13 +2,13 @@
  * Sockets for `tocsin doctor`, which examines a cluster without joining it. They use free ports and reach
  * peers by IPv4 and IPv6.
  */
-import { outsider, type DiagnoseDeps } from '@tocsin/cluster';
+import { outsider, type Examine } from '@tocsin/cluster';
 import { onAppError, type Clock, type PacketLink, type StreamLink, type Timers } from '@tocsin/kernel';
 import { systemResolver } from './resolver.ts';
 import { bindGossipSockets } from './sockets.ts';
 
 export interface OutsiderPorts {
-  readonly examine: DiagnoseDeps['examine'];
+  readonly examine: Examine;
   close(): Promise<void>;
 }
 

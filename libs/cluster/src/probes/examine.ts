@@ -1,5 +1,5 @@
 /**
- * @module cluster/doctor/examine
+ * @module cluster/probes/examine
  *
  * Examines peers from one place in the network: what their names resolve to, and what answers there over TCP
  * and UDP. It speaks the protocol of the cluster but does not join it. A running replica uses the sockets of
@@ -19,7 +19,7 @@ import { requestForNothing } from '../peer/differences.ts';
 import { resolvePeer } from '../peer/resolve-peer.ts';
 import type { Resolver } from '../worker/seams.ts';
 import { pingOf, type PingAddress } from './pinger.ts';
-import type { Examination, PeerLookup, PeerProbe, TcpOutcome, ListedMember } from './report.ts';
+import type { Examination, PeerLookup, PeerProbe, TcpOutcome, ListedMember } from './examination.ts';
 
 export interface ExamineDeps extends Pick<Seams, 'clock' | 'timers'> {
   readonly resolver: Resolver;

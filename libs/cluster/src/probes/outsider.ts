@@ -1,7 +1,7 @@
 /** Examines cluster ports without being a member, through its own sockets. `tocsin doctor` uses this. */
 import type { PacketLink, StreamLink } from '@tocsin/kernel';
 import { labelPackets, labelStreams } from '../memberlist/label.ts';
-import type { DiagnoseDeps } from './diagnose.ts';
+import type { Examine } from './examination.ts';
 import { examine } from './examine.ts';
 import type { ExamineDeps } from './examine.ts';
 import { standalonePinger } from './pinger.ts';
@@ -13,7 +13,7 @@ interface OutsiderDeps extends Omit<ExamineDeps, 'streams' | 'plainStreams' | 'p
 }
 
 /** All examinations use the label of the first one. */
-export function outsider(deps: OutsiderDeps): DiagnoseDeps['examine'] {
+export function outsider(deps: OutsiderDeps): Examine {
   let examineDeps: ExamineDeps | undefined;
   return (peers, members, label) => {
     examineDeps ??= {
