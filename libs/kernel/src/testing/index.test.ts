@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { captureLogger, captureMeter } from './testing.ts';
+import { captureLogger, captureMeter } from './index.ts';
 
 describe('captureLogger', () => {
   it('records lines of all levels with the facts of each `with`', () => {

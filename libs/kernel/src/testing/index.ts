@@ -1,8 +1,8 @@
 /** A logger, a meter and a tracer that record everything, for tests. They are exported as `@tocsin/kernel/testing`. */
-import type { Grant, Identity, Role } from './identity.ts';
-import type { Meter, MetricSpec } from './metrics.ts';
-import type { LogFacts, Logger, LogLevel } from './seams.ts';
-import type { Tracer } from './tracing.ts';
+import type { Grant, Identity, Role } from '../identity.ts';
+import type { Meter, MetricSpec } from '../metrics.ts';
+import type { LogFacts, Logger, LogLevel } from '../seams.ts';
+import type { Tracer } from '../tracing.ts';
 
 interface CapturedLine {
   readonly level: LogLevel;
