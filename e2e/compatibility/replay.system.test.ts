@@ -7,9 +7,9 @@
  * the rounds, the recording is played again with longer rounds. A difference in any play fails.
  */
 import { readFileSync } from 'node:fs';
+import { replayedAlertmanager, loadForReplay, replay } from '@tocsin/alertmanager';
 import { describe, expect, it } from 'vitest';
 import { parseEpisodes, type RecordedEpisode, type Recording } from '@tocsin/alerting';
-import { loadForReplay, replay } from '@tocsin/alertmanager';
 import { seededRandom } from '@tocsin/kernel';
 import { createMatcher, LabelSet } from '@tocsin/model';
 import { nodeClock, nodeTimers, readYaml } from '@tocsin/runtime';
@@ -155,6 +155,7 @@ async function compareRounds(stage: Stage, roundMs: number): Promise<number> {
 
   const loaded = await loadForReplay({ name: 'alertmanager.yml', written, readDocument: readYaml });
   const { messages, warnings } = await replay(loaded, recording, {
+    alertmanager: replayedAlertmanager,
     clock: nodeClock(),
     timers: nodeTimers(),
   });

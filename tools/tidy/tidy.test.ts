@@ -8,6 +8,7 @@ import { circleFindings } from './circles.ts';
 import { deadExportFindings } from './dead-exports.ts';
 import { deadFileFindings, focusedTestFindings } from './dead-files.ts';
 import { citationFindings, dependencyPageFindings, linkFindings, traceFindings } from './documents.ts';
+import { featureFindings, FEATURES_ROOT } from './features.ts';
 import { packagesOf, readHouse, rootDir, type Finding, type House } from './house.ts';
 import { dependencyFindings, layerFindings } from './layers.ts';
 import { purityFindings } from './purity.ts';
@@ -31,12 +32,13 @@ describe('this repository', () => {
     expect(show(layerFindings(house))).toEqual([]));
   it('has no circle of imports with more than five files', () =>
     expect(show(circleFindings(house))).toEqual([]));
+  it('keeps the features of the alertmanager apart', () => expect(show(featureFindings(house))).toEqual([]));
   it.each(['escalation', 'flap-damping'])(
     'lets %s be deleted with its line in the list of features',
     (name) => {
-      const args = ['grep', '-l', String.raw`'\.\.*/${name}/`, '--', 'libs/alertmanager/src', ':!*.test.ts'];
+      const args = ['grep', '-l', String.raw`'\.\.*/${name}/`, '--', FEATURES_ROOT, ':!*.test.ts'];
       const importers = execFileSync('git', args, { cwd: rootDir, encoding: 'utf8' });
-      expect(importers).toBe('libs/alertmanager/src/features.ts\n');
+      expect(importers).toBe(`${FEATURES_ROOT}/features.ts\n`);
     },
   );
   it('takes time, chance and the world through seams below the adapters', () =>
@@ -105,6 +107,29 @@ describe('the rules find what is planted', () => {
       `import type { A } from './f${(index + 1) % length}.ts';`,
     ]);
     expect(circleFindings(plant(Object.fromEntries(files)))).toHaveLength(findings);
+  });
+
+  it.each([
+    ['a/x.ts', '../b/index.ts', []],
+    ['a/x.ts', '../common/x.ts', []],
+    ['features.ts', './b/x.ts', []],
+    ['a/x.test.ts', '../b/x.ts', []],
+    ['a/x.ts', '../b/x.ts', ['use only the index.ts']],
+    ['a/x.ts', '../features.ts', ['imports features.ts, which is above it']],
+    ['http/x.ts', '../b/index.ts', ['imports b, which is above it']],
+    ['feature.ts', './b/index.ts', ['imports b, which is above it']],
+    ['c/x.ts', '../b/index.ts', ['b, c import each other']],
+    ['c/x.ts', '../a/index.ts', ['a, b, c import each other']],
+  ])('features: %s imports %s, which gives %j', (path, specifier, expected) => {
+    const files = Object.entries({
+      'a/feature.ts': "import '../b/index.ts';",
+      'b/feature.ts': "import '../c/index.ts';",
+      'c/feature.ts': '',
+      [path]: `import type { A } from '${specifier}';`,
+    }).map(([name, text]) => [`${FEATURES_ROOT}/${name}`, text]);
+    expect(featureFindings(plant(Object.fromEntries(files))).map(({ what }) => what)).toEqual(
+      expected.map((text): unknown => expect.stringContaining(text)),
+    );
   });
 
   it('layers: what is allowed is not found', () => {

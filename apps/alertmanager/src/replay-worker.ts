@@ -1,6 +1,11 @@
-import { runReplayJob, type ReplayJob } from '@tocsin/alertmanager';
+import { runReplayJob, type ReplayJob, replayedAlertmanager } from '@tocsin/alertmanager';
 import { answerJob, nodeClock, nodeTimers, readYaml } from '@tocsin/runtime';
 
 await answerJob((job: ReplayJob) =>
-  runReplayJob(job, { clock: nodeClock(), timers: nodeTimers(), readDocument: readYaml }),
+  runReplayJob(job, {
+    alertmanager: replayedAlertmanager,
+    clock: nodeClock(),
+    timers: nodeTimers(),
+    readDocument: readYaml,
+  }),
 );

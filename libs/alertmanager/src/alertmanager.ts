@@ -17,6 +17,7 @@ import {
   type HttpRequest,
   type RouteFinder,
 } from '@tocsin/kernel';
+import { acksOf } from './acks/tenant-acks.ts';
 import { WatchHub } from './api-v2/watch.ts';
 import type { ConsoleFiles } from './console/console.ts';
 import type { Feature, RouteDeps } from './feature.ts';
@@ -25,6 +26,7 @@ import { httpApi } from './http-api.ts';
 import { peerAnswers } from './http/peers.ts';
 import { tracedHttp } from './http/traced-http.ts';
 import { ValidationTurns } from './http/validation-turns.ts';
+import type { ReplayedAlertmanager } from './replay/virtual-alertmanager.ts';
 
 export interface Alertmanager extends AlertmanagerCore {
   readonly http: HttpHandler;
@@ -33,11 +35,14 @@ export interface Alertmanager extends AlertmanagerCore {
   endWatches(): void;
 }
 
-export const startObserved: RouteDeps['startObserved'] = (parts, without, observer) =>
+const startObserved: RouteDeps['startObserved'] = (parts, without, observer) =>
   startAlertmanager(parts, undefined, (all) => [
     ...all.filter(({ name }) => !without.includes(name)),
     observer,
   ]);
+
+/** What a replay runs in virtual time. */
+export const replayedAlertmanager: ReplayedAlertmanager = { startObserved, acksOf };
 
 /** Rejects as `startCore` does. `choose` lets tests leave out or add features. */
 export async function startAlertmanager(

@@ -1,9 +1,8 @@
 import type { AlertmanagerCore, CoreFeature } from '@tocsin/alertmanager-core';
 import type { HttpHandler, HttpRequest, Route, RpcHandler, SharedEdits } from '@tocsin/kernel';
-import type { FactsOf } from './explain/context.ts';
+import type { FactsOf, ProblemFactsOf } from './common/facts.ts';
 import type { BoundMethod } from './http/peers.ts';
 import type { Answer, HttpApiDeps, OtherRoute, V2Route } from './http/route.ts';
-import type { ProblemFactsOf } from './problems/sources.ts';
 
 /** A feature with what it adds to the HTTP API. The functions are called once, after the start of the core. */
 export interface Feature extends CoreFeature {

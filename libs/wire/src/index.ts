@@ -31,3 +31,4 @@ export type { Entry as ProtoLogEntry } from './gen/upstream-nflog.gen.ts';
 export { ReadRequestSchema, ReadResponseSchema, WriteRequestSchema } from './gen/upstream-remote.gen.ts';
 export { MeshSilenceSchema, SilenceSchema } from './gen/upstream-silence.gen.ts';
 export type { Matcher as ProtoMatcher } from './gen/upstream-silence.gen.ts';
+export * from './json.ts';

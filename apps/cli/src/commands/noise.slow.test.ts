@@ -1,12 +1,13 @@
 import { readFileSync } from 'node:fs';
-import { parseEpisodes } from '@tocsin/alerting';
 import {
+  replayedAlertmanager,
   analyseNoise,
   loadForReplay,
   type NoiseReport,
   type Remedy,
   type ReplayReport,
 } from '@tocsin/alertmanager';
+import { parseEpisodes } from '@tocsin/alerting';
 import { nodeClock, nodeTimers, readYaml } from '@tocsin/runtime';
 import { jsonOf } from '@tocsin/settings';
 import { describe, expect, it } from 'vitest';
@@ -358,6 +359,7 @@ ${RECEIVERS}`;
       readSecret: () => Promise.resolve(`secret ${++loads}`),
     });
     const report = await analyseNoise({
+      alertmanager: replayedAlertmanager,
       configuration,
       recording: { ...recording, to: recording.from + 5 * DAY * 60_000 },
       // The time is over as soon as a changed configuration is loaded.

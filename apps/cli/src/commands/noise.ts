@@ -1,5 +1,5 @@
 /** `tocsin noise`: what wakes people, and what would help? */
-import { analyseNoise, noiseWarmUpMs } from '@tocsin/alertmanager';
+import { analyseNoise, noiseWarmUpMs, replayedAlertmanager } from '@tocsin/alertmanager';
 import { AppError } from '@tocsin/kernel';
 import { outputOf, printJson, type Command } from '../command.ts';
 import { configurationFlags, readForReplay } from '../replay/configuration.ts';
@@ -38,6 +38,7 @@ export const noise: Command = {
     const { clock, timers } = deps.sources;
     const report = await withProgress(deps, (onProgress) =>
       analyseNoise({
+        alertmanager: replayedAlertmanager,
         configuration,
         ...recordings,
         ...options,

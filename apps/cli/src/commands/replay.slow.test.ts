@@ -1,12 +1,13 @@
 import { readFileSync } from 'node:fs';
-import { parseEpisodes } from '@tocsin/alerting';
 import {
+  replayedAlertmanager,
   loadForReplay,
   replay,
   type Replay,
   type ReplayOptions,
   type ReplayReport,
 } from '@tocsin/alertmanager';
+import { parseEpisodes } from '@tocsin/alerting';
 import { nodeClock, nodeTimers, readYaml } from '@tocsin/runtime';
 import { describe, expect, it } from 'vitest';
 import { ran } from '../testing/run-command.ts';
@@ -547,7 +548,7 @@ describe('a replay', () => {
     replay(
       await loadForReplay({ name: 'old.yml', written, readDocument: readYaml }),
       parseEpisodes(episodes.map((each) => JSON.stringify(each)).join('\n'), 'week.jsonl'),
-      { clock: nodeClock(), timers: nodeTimers(), ...options },
+      { alertmanager: replayedAlertmanager, clock: nodeClock(), timers: nodeTimers(), ...options },
     );
 
   it('lists the messages with their times and episodes', async () => {

@@ -1,13 +1,14 @@
 /** Replays real configurations of the corpus against changed copies of themselves. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
-import { join } from 'node:path';
-import type { Configuration, RecordedEpisode, Recording, RouteNode } from '@tocsin/alerting';
 import {
+  replayedAlertmanager,
   loadForReplay,
   replayChange,
   type ReplayConfiguration,
   type ReplayReport,
 } from '@tocsin/alertmanager';
+import { join } from 'node:path';
+import type { Configuration, RecordedEpisode, Recording, RouteNode } from '@tocsin/alerting';
 import { AppError } from '@tocsin/kernel';
 import { LabelSet, type Matcher } from '@tocsin/model';
 import { nodeClock, nodeTimers, readYaml } from '@tocsin/runtime';
@@ -231,6 +232,7 @@ const compared = (
   lengthMs = 2 * HOUR_MS,
 ): Promise<ReplayReport> =>
   replayChange({
+    alertmanager: replayedAlertmanager,
     before,
     after,
     recording: { ...recordingOf(before), to: START + lengthMs },

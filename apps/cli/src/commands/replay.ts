@@ -1,6 +1,6 @@
 /** `tocsin replay`: who would have been notified of past alerts with a changed configuration? */
 import { formatEpisodes } from '@tocsin/alerting';
-import { DIFFERENCES, replayChange } from '@tocsin/alertmanager';
+import { replayedAlertmanager, DIFFERENCES, replayChange } from '@tocsin/alertmanager';
 import { AppError } from '@tocsin/kernel';
 import { onlyWord, type Arguments } from '../arguments.ts';
 import { CommandFailure, DifferencesFound, outputOf, printJson, type Command } from '../command.ts';
@@ -57,6 +57,7 @@ export const replay: Command = {
     const { clock, timers } = deps.sources;
     const report = await withProgress(deps, (onProgress) =>
       replayChange({
+        alertmanager: replayedAlertmanager,
         before,
         after,
         ...recordings,

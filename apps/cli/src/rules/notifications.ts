@@ -1,6 +1,6 @@
 /** Replays the alerts of a rule test, and returns the messages. */
 import type { RecordedEpisode, RecordedSilence } from '@tocsin/alerting';
-import { loadForReplay, replay, type ReplayOptions } from '@tocsin/alertmanager';
+import { replayedAlertmanager, loadForReplay, replay, type ReplayOptions } from '@tocsin/alertmanager';
 import { AppError, unexpected } from '@tocsin/kernel';
 import { LabelSet, msOf, parseMatcher } from '@tocsin/model';
 import { readYaml } from '@tocsin/runtime';
@@ -26,7 +26,7 @@ export async function notificationsOf(
       knows: ['annotations', 'silences'],
       warnings: [],
     },
-    { clock, timers, warmUpMs: 0 },
+    { alertmanager: replayedAlertmanager, clock, timers, warmUpMs: 0 },
   );
   if (warnings.length > 0) throw AppError.invalid(warnings.join('\n'));
   const labelsOf = (indexes: readonly number[]): readonly LabelSet[] =>

@@ -10,7 +10,7 @@ import { ackLinkRoutes } from './link-routes.ts';
 import type { Feature } from '../feature.ts';
 import { isEpisodeOver } from '@tocsin/alerting';
 import type { Alert } from '@tocsin/model';
-import type { DeadLetters } from '../dead-letters/dead-letters.ts';
+import type { DeadLetters } from '../dead-letters/index.ts';
 import { ackFacts } from './ack-facts.ts';
 import { AckLinks, usesAckLinks } from './ack-links.ts';
 import { Acks } from './acks.ts';

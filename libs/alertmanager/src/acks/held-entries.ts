@@ -2,7 +2,7 @@ import { entryKeptUntil } from '@tocsin/alerting';
 import { entriesOf, refsOf, type FlushContext, type TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { WallMs } from '@tocsin/kernel';
 import { isSameReceiver } from '@tocsin/model';
-import type { DeadLetters } from '../dead-letters/dead-letters.ts';
+import type { DeadLetters } from '../dead-letters/index.ts';
 import type { Acks } from './acks.ts';
 
 /** Keeps the log entries of a group from expiring while an acknowledgement holds back the repeats that replace them. */

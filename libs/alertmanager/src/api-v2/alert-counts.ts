@@ -8,7 +8,7 @@ import { unexpected } from '@tocsin/kernel';
 import type { Alert } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import type { Call } from '../http/handle.ts';
-import type { LiveViews } from '../problems/live-views.ts';
+import type { LiveViews } from '../problems/index.ts';
 import { queryAlerts } from '../common/alert-query.ts';
 import { isSuppressed, type Status } from '../common/live-alerts.ts';
 import { inSlices } from '../http/slices.ts';

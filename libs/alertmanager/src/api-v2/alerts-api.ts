@@ -1,5 +1,5 @@
 /** `/api/v2/alerts` and `/api/v2/alerts/groups`. Silences and inhibition are evaluated as of now, not as of the last flush. */
-import type { ReceiverConfig, RouteNode } from '@tocsin/alerting';
+import type { RouteNode } from '@tocsin/alerting';
 import type { Group, PostedAlert, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import {
   callerKeyOf,
@@ -14,10 +14,11 @@ import {
 import { compareUtf8 } from '@tocsin/wire';
 import { LabelSet, type Alert, type Fingerprint } from '@tocsin/model';
 import { alertJson, receiverJson } from '../common/alert-json.ts';
+import { stateFilter, receiversByName, receiverNamed } from '../common/alert-query.ts';
 import type { AlertReader } from './alert-reader.ts';
 import { empty, okJson, refusedAlerts } from '../http/answer.ts';
 import { jsonList, jsonLists } from '../http/json-slices.ts';
-import { isSuppressed, liveTest, membersFor, statusOf, type Status } from '../common/live-alerts.ts';
+import { liveTest, membersFor, statusOf } from '../common/live-alerts.ts';
 import { filters, flag, receiverFilter, type ReceiverFilter } from '../http/query.ts';
 
 /** The work for a request is estimated from its size. */
@@ -64,17 +65,6 @@ function readPosted(
     tenant.refusedAlerts.request(error);
     throw error;
   }
-}
-
-/** `active`, `silenced`, `inhibited` of the query. */
-export function stateFilter(request: HttpRequest): (status: Status) => boolean {
-  const active = flag(request, 'active', true);
-  const silenced = flag(request, 'silenced', true);
-  const inhibited = flag(request, 'inhibited', true);
-  return (status) =>
-    (active || isSuppressed(status)) &&
-    (silenced || status.silencedBy.length === 0) &&
-    (inhibited || status.inhibitedBy.length === 0);
 }
 
 export function getAlerts(request: HttpRequest, tenant: TenantAlertmanager): HttpResponse {
@@ -190,16 +180,4 @@ function receiverTest(tenant: TenantAlertmanager, filter: ReceiverFilter): (name
     if (answer === undefined) answers.set(name, (answer = filter.passes(receiverNamed(byName, name))));
     return answer;
   };
-}
-
-export const receiversByName = (tenant: TenantAlertmanager): ReadonlyMap<string, ReceiverConfig> =>
-  new Map(tenant.configuration.receivers.map((receiver) => [receiver.name, receiver]));
-
-export function receiverNamed(
-  byName: ReadonlyMap<string, ReceiverConfig>,
-  name: string,
-): { readonly name: string; readonly labels: LabelSet } {
-  const receiver = byName.get(name);
-  if (receiver === undefined) throw new Error(`route names receiver ${name}, which is not configured`);
-  return receiver;
 }

@@ -3,8 +3,8 @@ import { readYaml } from '@tocsin/runtime';
 import { watchTemplateWork } from '@tocsin/templating';
 import { encodeUtf8 } from '@tocsin/wire';
 import { describe, expect, it } from 'vitest';
+import { validateBytesMax } from '../common/validation.ts';
 import { TestAlertmanager, textOf } from '../testing/test-alertmanager.ts';
-import { validateBytesMax } from './config-validate.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 const good = `route:

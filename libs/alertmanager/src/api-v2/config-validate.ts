@@ -9,19 +9,12 @@ import type { Configuration, RouteNode } from '@tocsin/alerting';
 import type { ConfigurationLoader, TemplateFile } from '@tocsin/alertmanager-core';
 import { readFields, validationRequest } from '@tocsin/api';
 import { AppError, inErrorForm, unexpected, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
-import type { DocumentError } from '@tocsin/settings';
 import { bodyText } from '@tocsin/wire';
+import { errorsOf, validateBytesMax } from '../common/validation.ts';
 import { malformed, ok } from '../http/answer.ts';
 import { mediaTypeOf } from '../http/negotiation.ts';
 import { parseJson } from '../http/post-body.ts';
 import type { HttpApiDeps } from '../http/route.ts';
-
-/** Maximum size of the body in bytes. The server itself loads larger files, too. */
-export const validateBytesMax: number = 256 * 1024;
-
-interface ShownError extends Partial<DocumentError> {
-  readonly message: string;
-}
 
 export async function validateConfiguration(
   { judgeConfiguration: judge, turns }: HttpApiDeps,
@@ -68,13 +61,6 @@ async function verdict(
 }
 
 const routesIn = ({ routes }: RouteNode): number => routes.reduce((sum, each) => sum + routesIn(each), 1);
-
-/** One entry per error, with its position in the text if it has one. */
-export function errorsOf({ message, facts }: AppError): readonly ShownError[] {
-  const { errors } = facts;
-  if (!Array.isArray(errors)) return [{ message }];
-  return errors.map((error: string | ShownError) => (typeof error === 'string' ? { message: error } : error));
-}
 
 function notChecked({ templates: globs }: Configuration, given: readonly TemplateFile[]): readonly string[] {
   const isWithout = globs.length > 0 && given.length === 0;

@@ -19,8 +19,7 @@ import { eventStream, ok } from '../http/answer.ts';
 import { handle, handleAsText, type Call } from '../http/handle.ts';
 import { receiverMatchers } from '../http/query.ts';
 import type { HttpApiDeps, V2Route } from '../http/route.ts';
-import type { LiveViews } from '../problems/live-views.ts';
-import { ProblemFeed } from '../problems/problem-feed.ts';
+import type { LiveViews, ProblemFeed } from '../problems/index.ts';
 import { alertCounts } from './alert-counts.ts';
 import { alertPage } from './alert-pages.ts';
 import { AlertReader } from './alert-reader.ts';
@@ -33,6 +32,7 @@ import type { WatchHub } from './watch.ts';
 interface Deps {
   readonly views: LiveViews;
   readonly watches: WatchHub;
+  readonly problemFeedOf: (tenant: TenantAlertmanager, request: HttpRequest) => ProblemFeed;
 }
 
 export const apiV2 = (own: Deps): Feature => ({
@@ -42,7 +42,7 @@ export const apiV2 = (own: Deps): Feature => ({
   routes: (deps) => routes(deps, own),
 });
 
-function routes(deps: HttpApiDeps, { views, watches }: Deps): readonly V2Route[] {
+function routes(deps: HttpApiDeps, own: Deps): readonly V2Route[] {
   const { timers, settings } = deps.parts;
   const reader = new AlertReader(settings.matcherMode);
   return [
@@ -91,8 +91,8 @@ function routes(deps: HttpApiDeps, { views, watches }: Deps): readonly V2Route[]
     },
     ...silenceRoutes(deps),
     handleAsText(getAlertPage, alertPage),
-    handle(getAlertCounts, (call) => alertCounts(views, call)),
-    handleAsText(getWatch, (call) => watch(watches, views, call)),
+    handle(getAlertCounts, (call) => alertCounts(own.views, call)),
+    handleAsText(getWatch, (call) => watch(own, call)),
     handle(getEvents, events),
     handle(getIntegrations, describeIntegrations),
     handle(getOwnStatus, ({ tenant }) => ownStatus(deps, tenant)),
@@ -115,14 +115,13 @@ function getReceivers(request: HttpRequest, tenant: TenantAlertmanager): HttpRes
 const EVENT_ID_LENGTH_MAX = 256;
 
 function watch(
-  watches: WatchHub,
-  views: LiveViews,
+  { problemFeedOf, watches }: Deps,
   { input, request, tenant }: Call<typeof getWatch>,
 ): HttpResponse {
   const view = new WatchView(input, request.scope, tenant.parts);
   const seen = request.headers['last-event-id'] ?? input.lastEventId ?? '';
   const after = seen === '' ? undefined : seen.slice(0, EVENT_ID_LENGTH_MAX);
-  const problems = view.wantsProblems ? new ProblemFeed(views, tenant, request) : undefined;
+  const problems = view.wantsProblems ? problemFeedOf(tenant, request) : undefined;
   return eventStream(watches.open(callerKeyOf(request), tenant, view, after, problems));
 }
 

@@ -16,11 +16,11 @@ import {
   type LabelSet,
   type Matcher,
 } from '@tocsin/model';
+import { silenceJson } from '../common/shown-silences.ts';
 import { isGroupVisible, visibleAlert, visibleSilence } from '../common/visible.ts';
 import { alertJson } from '../common/alert-json.ts';
 import { statusOf } from '../common/live-alerts.ts';
 import { parseFilter } from '../http/query.ts';
-import { silenceJson } from './silences-api.ts';
 
 /** Clients get `problem` only if they ask for it. */
 const DEFAULT_KINDS: readonly WatchKind[] = ['alert', 'silence', 'notification', 'configuration'];

@@ -24,7 +24,7 @@ import {
   type WallMs,
 } from '@tocsin/kernel';
 import type { EventLog } from '@tocsin/model';
-import type { ProblemFeed, Snapshots } from '../problems/problem-feed.ts';
+import type { ProblemFeed, Snapshots } from '../problems/index.ts';
 import { changesByTime, type Change, type WatchView } from './watch-view.ts';
 
 /** Maximum number of open streams. When it is reached, the caller with the most streams gives way to others. */

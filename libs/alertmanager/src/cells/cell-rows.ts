@@ -11,12 +11,19 @@
  *
  * Some rows describe a cluster and not a tenant: its replicas, and its missing members. Each cell sees only its own.
  */
-import { assert, messageOf } from '@tocsin/kernel';
-import type { Seams, SharedStateStore, StateKind, StateRow, StateStore, WallMs } from '@tocsin/kernel';
+import {
+  assert,
+  messageOf,
+  type Seams,
+  type SharedStateStore,
+  type StateKind,
+  type StateRow,
+  type StateStore,
+  type WallMs,
+} from '@tocsin/kernel';
+import { jsonOrUndefined, decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 import type { Placement, Tenant } from '@tocsin/model';
-import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 import { RECENT_MS } from '../common/signs-of-life.ts';
-import { jsonOrUndefined } from '../common/json.ts';
 
 type RowId = Pick<StateRow, 'tenant' | 'key'>;
 

@@ -35,7 +35,7 @@ import {
   type StreamHandlers,
 } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
-import { ACK_LINK_PATH } from '../acks/link-routes.ts';
+import { ACK_LINK_PATH } from '../acks/index.ts';
 import { last } from '../http/query.ts';
 import { isAboutCells, type Answer, type HttpApiDeps } from '../http/route.ts';
 import type { CellMessage } from './cell-links.ts';

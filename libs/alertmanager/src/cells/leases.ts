@@ -1,7 +1,7 @@
 /** Renews the leases of one replica, reads those of all others, and knows how well it reaches the database. */
 import { CELL_LEASE_MS, type CellLease, type CellLeases, type ReplicaLease } from '@tocsin/alerting';
+import { jsonOrUndefined } from '@tocsin/wire';
 import type { AgedLease, Clock, LeaseStore, MonoMs } from '@tocsin/kernel';
-import { jsonOrUndefined } from '../common/json.ts';
 
 const CELL = 'cell/';
 const REPLICA = 'replica/';

@@ -10,7 +10,7 @@ import { isResolvedAt } from '@tocsin/model';
 import type { Call } from '../http/handle.ts';
 import { callOthers, type PeerMethod } from '../http/peers.ts';
 import type { HttpApiDeps } from '../http/route.ts';
-import type { Ledger } from '../ledger/ledger.ts';
+import type { Ledger } from '../ledger/index.ts';
 import type { ClusterCheck } from './cluster-check.ts';
 import { messageCounts } from './message-counts.ts';
 

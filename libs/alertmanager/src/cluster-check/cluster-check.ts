@@ -33,7 +33,7 @@ import {
 } from '@tocsin/kernel';
 import { isResolvedAt, msOf, type Tenant } from '@tocsin/model';
 import { compareUtf8, encodeUtf8, fnv1a64Hex } from '@tocsin/wire';
-import type { CellReporter } from '../cells/cell-report.ts';
+import type { CellReporter } from '../cells/index.ts';
 import { AlertComparison } from './alert-comparison.ts';
 import { AlertDigest } from './alert-digest.ts';
 import type { MissingMembers } from './missing-members.ts';

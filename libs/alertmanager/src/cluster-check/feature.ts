@@ -1,11 +1,10 @@
 /** Runs the checks of `tocsin doctor` in the replica, and answers for the whole cluster. */
 import { deleteMissingMember, getCluster } from '@tocsin/api';
-import { CellReporter, cellTableRoute } from '../cells/cell-report.ts';
-import type { Cells } from '../cells/cells.ts';
+import { CellReporter, cellTableRoute, type Cells } from '../cells/index.ts';
 import type { Feature } from '../feature.ts';
 import { handle } from '../http/handle.ts';
 import { bound } from '../http/peers.ts';
-import type { Ledger } from '../ledger/ledger.ts';
+import type { Ledger } from '../ledger/index.ts';
 import { describeReplica, shownCluster } from './cluster-api.ts';
 import { ClusterCheck } from './cluster-check.ts';
 import { MissingMembers } from './missing-members.ts';

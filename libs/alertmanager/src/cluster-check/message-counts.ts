@@ -2,7 +2,7 @@
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { MessageCounts } from '@tocsin/api';
 import { withTimeout, type WallMs } from '@tocsin/kernel';
-import type { Ledger } from '../ledger/ledger.ts';
+import type { Ledger } from '../ledger/index.ts';
 
 const HOUR_MS = 3_600_000;
 const ATTEMPTS_MAX = 10_000;

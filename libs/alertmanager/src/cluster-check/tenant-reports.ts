@@ -9,7 +9,7 @@ import {
 import { counted, shortened, type TenantReport } from '@tocsin/cluster';
 import type { StateRow } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
-import { letterOfRow } from '../dead-letters/dead-letter.ts';
+import { letterOfRow } from '../dead-letters/index.ts';
 import { lastDeliveries } from '../common/last-deliveries.ts';
 
 export interface CheckedTenant {

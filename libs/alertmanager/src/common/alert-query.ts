@@ -1,11 +1,10 @@
 /** The parameters that select alerts are the same for lists, pages and counts. */
-import { hasProblemKey, matchRoutes, type ProblemMember } from '@tocsin/alerting';
+import { hasProblemKey, matchRoutes, type ProblemMember, type ReceiverConfig } from '@tocsin/alerting';
+import type { LabelSet, Alert } from '@tocsin/model';
 import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import { isInScope, type HttpRequest, type WallMs } from '@tocsin/kernel';
-import type { Alert } from '@tocsin/model';
 import { alertJson } from './alert-json.ts';
-import { receiverNamed, receiversByName, stateFilter } from '../api-v2/alerts-api.ts';
-import { liveAlerts, liveTest, statusOf, type Status } from './live-alerts.ts';
+import { liveAlerts, liveTest, statusOf, type Status, isSuppressed } from './live-alerts.ts';
 import { suppressionFilter } from './suppression-filter.ts';
 import { filters, flag, last, receiverFilter } from '../http/query.ts';
 
@@ -78,4 +77,27 @@ export function memberOf(tenant: TenantAlertmanager, alert: Alert, query: AlertQ
   const { inhibitedBy, silencedBy } = query.statusOf(alert);
   const groups = tenant.dispatcher.sharedGroupsOf(alert.labels.fingerprint);
   return { alert, groups, inhibitedBy: inhibitedBy[0], isSilenced: silencedBy.length > 0 };
+}
+
+/** `active`, `silenced`, `inhibited` of the query. */
+export function stateFilter(request: HttpRequest): (status: Status) => boolean {
+  const active = flag(request, 'active', true);
+  const silenced = flag(request, 'silenced', true);
+  const inhibited = flag(request, 'inhibited', true);
+  return (status) =>
+    (active || isSuppressed(status)) &&
+    (silenced || status.silencedBy.length === 0) &&
+    (inhibited || status.inhibitedBy.length === 0);
+}
+
+export const receiversByName = (tenant: TenantAlertmanager): ReadonlyMap<string, ReceiverConfig> =>
+  new Map(tenant.configuration.receivers.map((receiver) => [receiver.name, receiver]));
+
+export function receiverNamed(
+  byName: ReadonlyMap<string, ReceiverConfig>,
+  name: string,
+): { readonly name: string; readonly labels: LabelSet } {
+  const receiver = byName.get(name);
+  if (receiver === undefined) throw new Error(`route names receiver ${name}, which is not configured`);
+  return receiver;
 }

@@ -7,9 +7,8 @@
  * after its row has changed twice since the replica was last a member here.
  */
 import type { ClusterPort, DatabaseReplica } from '@tocsin/cluster';
+import { jsonOrUndefined, decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 import type { StateRow, StateStore, WallMs } from '@tocsin/kernel';
-import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
-import { jsonOrUndefined } from './json.ts';
 
 /** When the row of a dead replica is deleted. */
 const ROW_LIFETIME_MS = 600_000;

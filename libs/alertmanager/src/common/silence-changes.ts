@@ -30,6 +30,7 @@ import {
   type WallMs,
 } from '@tocsin/kernel';
 import { formatMillis, LabelSet } from '@tocsin/model';
+import type { HttpApiDeps } from '../http/route.ts';
 
 /** One request about silences. */
 export interface SilenceCall {
@@ -39,6 +40,16 @@ export interface SilenceCall {
   readonly now: WallMs;
   readonly newId: () => string;
 }
+
+export const silenceCalls =
+  ({ parts: { clock, settings }, newId }: HttpApiDeps) =>
+  ({ tenant, request }: Pick<SilenceCall, 'tenant' | 'request'>): SilenceCall => ({
+    tenant,
+    request,
+    settings,
+    now: clock.wall(),
+    newId,
+  });
 
 /** Makes the signed-in caller the author. Another name that was sent is kept in the annotation `onBehalfOf`. */
 export function withAuthor<T extends Pick<SilenceRequest, 'createdBy' | 'annotations'>>(

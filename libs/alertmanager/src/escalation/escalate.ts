@@ -27,7 +27,7 @@ import {
 import type { Clock, WallMs } from '@tocsin/kernel';
 import { msOf, type Alert } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
-import type { TenantAcks } from '../acks/tenant-acks.ts';
+import type { TenantAcks } from '../acks/index.ts';
 import type { Escalations, EscalationStep } from './escalations.ts';
 
 interface EscalateDeps extends Pick<TenantAcks, 'acks' | 'episodes'> {

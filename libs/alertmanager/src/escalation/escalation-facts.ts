@@ -2,11 +2,11 @@
 import type { Group } from '@tocsin/alertmanager-core';
 import type { EscalationFacts, FeatureFacts } from '@tocsin/api';
 import { iso, isoOrNull, isResolvedAt, msOf } from '@tocsin/model';
-import type { Acks } from '../acks/acks.ts';
-import type { DeadLetters } from '../dead-letters/dead-letters.ts';
-import type { ExplainContext } from '../explain/context.ts';
-import { suppressionAt } from '../explain/suppression.ts';
-import { duration } from '../explain/words.ts';
+import type { Acks } from '../acks/index.ts';
+import type { FactsContext } from '../common/facts.ts';
+import { suppressionAt } from '../common/suppression.ts';
+import { duration } from '../common/words.ts';
+import type { DeadLetters } from '../dead-letters/index.ts';
 import type { Escalations, EscalationState } from './escalations.ts';
 
 interface Deps {
@@ -15,7 +15,7 @@ interface Deps {
   readonly escalations: Escalations;
 }
 
-export function escalationFacts(context: ExplainContext, deps: Deps): FeatureFacts {
+export function escalationFacts(context: FactsContext, deps: Deps): FeatureFacts {
   const { isPast, now, receiver, target, tenant } = context;
   if (isPast || target.alert === undefined || isResolvedAt(target.alert, now)) return {};
   const isAcknowledged = deps.acks.of(target.alert) !== undefined;
@@ -31,7 +31,7 @@ export function escalationFacts(context: ExplainContext, deps: Deps): FeatureFac
 }
 
 function factsOf(
-  { deadLetters, now, target, tenant }: ExplainContext & Deps,
+  { deadLetters, now, target, tenant }: FactsContext & Deps,
   group: Group,
   escalation: EscalationState,
   isAcknowledged: boolean,

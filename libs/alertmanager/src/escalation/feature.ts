@@ -2,8 +2,8 @@
 import { TenantStates, type TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { Feature } from '../feature.ts';
 import type { Configuration } from '@tocsin/alerting';
-import type { TenantAcks } from '../acks/tenant-acks.ts';
-import type { DeadLetters } from '../dead-letters/dead-letters.ts';
+import type { TenantAcks } from '../acks/index.ts';
+import type { DeadLetters } from '../dead-letters/index.ts';
 import { withEscalations } from './escalate.ts';
 import { escalationFacts } from './escalation-facts.ts';
 import { escalationMetrics } from './escalation-metrics.ts';

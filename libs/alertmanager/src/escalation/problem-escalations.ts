@@ -3,7 +3,7 @@ import { isListed, timeMute } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { ProblemEscalation } from '@tocsin/api';
 import { iso, msOf } from '@tocsin/model';
-import type { ProblemContext, ProblemFacts } from '../problems/sources.ts';
+import type { ProblemContext, ProblemFacts } from '../common/facts.ts';
 import type { Escalations } from './escalations.ts';
 
 /** Lists what was escalated, and the next step unless the problem is taken. The earliest comes first. */

@@ -9,6 +9,8 @@ import { isUnconfirmedEntry, type IntegrationConfig, type NflogEntry } from '@to
 import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { WallMs } from '@tocsin/kernel';
 import { iso, isResolvedAt, msOf, type Alert, type DecisionEvent, type ReceiverRef } from '@tocsin/model';
+import type { Suppression } from '../common/suppression.ts';
+import { duration } from '../common/words.ts';
 import {
   failedWords,
   firingWords,
@@ -19,8 +21,8 @@ import {
   type Answer,
 } from './answer-words.ts';
 import { destinationWords, latest } from './history.ts';
-import { suppressionWords, type Suppression } from './suppression.ts';
-import { deliveredWords, duration, named } from './words.ts';
+import { suppressionWords } from './suppression.ts';
+import { deliveredWords, named } from './words.ts';
 
 interface Case {
   readonly tenant: TenantAlertmanager;

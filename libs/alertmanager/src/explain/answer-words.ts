@@ -2,8 +2,9 @@
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { Verdict } from '@tocsin/api';
 import { iso, type DecisionEvent, type ReceiverRef } from '@tocsin/model';
+import { list } from '../common/words.ts';
 import { latest, type EventOf } from './history.ts';
-import { deliveredWords, failureWords, list, named, silenceWords } from './words.ts';
+import { deliveredWords, failureWords, named, silenceWords } from './words.ts';
 
 export interface Answer {
   readonly verdict: Verdict;

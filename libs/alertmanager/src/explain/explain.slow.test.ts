@@ -7,6 +7,7 @@ import type { Explanation } from '@tocsin/api';
 import { LabelSet } from '@tocsin/model';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { roughDuration } from '../common/words.ts';
 import {
   TestAlertmanager,
   HOUR,
@@ -17,7 +18,6 @@ import {
 } from '../testing/test-alertmanager.ts';
 import { configurationOf, type TestConfigurationOptions } from '../testing/configuration.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
-import { roughDuration } from './words.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 /** A Sunday. */

@@ -17,11 +17,12 @@ import type {
 } from '@tocsin/api';
 import { requireInScope, unexpected } from '@tocsin/kernel';
 import { iso, isoOrNull, isResolvedAt, msOf, type DecisionEvent, type ReceiverRef } from '@tocsin/model';
+import type { FactsOf } from '../common/facts.ts';
 import { withHiddenInhibitors } from '../common/hidden-inhibitors.ts';
 import type { Call } from '../http/handle.ts';
 import { urgencyName } from '../http/urgency.ts';
 import { answerThen } from './answer-then.ts';
-import type { ExplainContext, FactsOf } from './context.ts';
+import type { ExplainContext } from './context.ts';
 import { groupsNow } from './group-facts.ts';
 import { historyOf, isEvent, latest, ofIntegration, historyItems, type EventOf } from './history.ts';
 import { receiverFacts } from './receiver-facts.ts';

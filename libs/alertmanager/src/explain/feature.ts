@@ -6,8 +6,8 @@ import { bound, methodOf } from '../http/peers.ts';
 import { explainWithPeers } from './explain-with-peers.ts';
 import { sources } from './sources.ts';
 import type { Feature } from '../feature.ts';
-import type { TenantHistory } from '../ledger/ledger.ts';
-import type { ManagedSilences } from '../managed-silences/managed-silences.ts';
+import type { TenantHistory } from '../ledger/index.ts';
+import type { ManagedSilences } from '../managed-silences/index.ts';
 
 interface Deps {
   readonly historyOf: (tenant: TenantAlertmanager) => TenantHistory | undefined;

@@ -10,11 +10,11 @@ import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { EntryFacts, GroupFacts, IntegrationFacts, MuteFacts } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
 import { iso, isoOrNull, msOf, type Alert, type ReceiverRef } from '@tocsin/model';
+import { suppressionAt } from '../common/suppression.ts';
 import { answerNow } from './answer-now.ts';
 import type { ExplainContext } from './context.ts';
 import { ofIntegration } from './history.ts';
 import { nextFlush, nextOf } from './next.ts';
-import { suppressionAt } from './suppression.ts';
 
 /** The current groups of an alert, with what each integration has done and will do. */
 export function groupsNow(context: ExplainContext, alert: Alert): readonly GroupFacts[] {

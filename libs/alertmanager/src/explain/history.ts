@@ -13,18 +13,9 @@ import {
   type ReceiverRef,
   type StoryFilter,
 } from '@tocsin/model';
-import {
-  ackWords,
-  deliveredWords,
-  duration,
-  failureWords,
-  groupWords,
-  list,
-  named,
-  problemWords,
-  roughDuration,
-  silenceWords,
-} from './words.ts';
+import { ackWords } from '../acks/index.ts';
+import { duration, list, roughDuration } from '../common/words.ts';
+import { deliveredWords, failureWords, groupWords, named, problemWords, silenceWords } from './words.ts';
 
 /** Maximum number of events that are read; older ones are ignored. */
 const EVENTS_MAX = 1_000;

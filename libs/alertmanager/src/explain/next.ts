@@ -22,8 +22,9 @@ import type { Group } from '@tocsin/alertmanager-core';
 import type { NextFacts } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
 import { iso, isResolvedAt, msOf, type Alert } from '@tocsin/model';
+import { suppressionAt } from '../common/suppression.ts';
 import type { ExplainContext } from './context.ts';
-import { suppressionAt, suppressionWords } from './suppression.ts';
+import { suppressionWords } from './suppression.ts';
 import { named } from './words.ts';
 
 /** Maximum number of other alerts that are checked for suppression. The rest counts as not suppressed. */

@@ -1,6 +1,6 @@
 import type { Silence, SilenceBehaviour } from '@tocsin/alerting';
 import { TenantStates } from '@tocsin/alertmanager-core';
-import type { TenantHistory } from '../ledger/ledger.ts';
+import type { TenantHistory } from '../ledger/index.ts';
 
 /** What explanations read from other features. */
 interface Sources {

@@ -5,9 +5,7 @@
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import { append, withTimeout, type WallMs } from '@tocsin/kernel';
 import type { DecisionEvent } from '@tocsin/model';
-import { SHARED_RECORD_MS } from '../ledger/decision-history.ts';
-import { isFirstArrival } from '../ledger/read-story.ts';
-import { repeatKey, type StoredDecision } from '../ledger/repeats.ts';
+import { SHARED_RECORD_MS, isFirstArrival, repeatKey, type StoredDecision } from '../ledger/index.ts';
 import type { CountedEvent, History } from './history.ts';
 import { sources } from './sources.ts';
 

@@ -1,6 +1,8 @@
 /** Writes the short answer. The first sentence answers the question, the last says what happens next. */
 import { replayKey, type Silence } from '@tocsin/alerting';
 import { isHeldInOutage, iso, isResolvedAt, isSameReceiver, msOf, type ReceiverRef } from '@tocsin/model';
+import { suppressionAt } from '../common/suppression.ts';
+import { duration, list } from '../common/words.ts';
 import type { ExplainContext } from './context.ts';
 import type {
   Explanation,
@@ -11,8 +13,8 @@ import type {
   Verdict,
 } from '@tocsin/api';
 import { deadLetterWords, isEvent, latest } from './history.ts';
-import { suppressionAt, suppressionWords } from './suppression.ts';
-import { duration, groupWords, list, named, silenceWords } from './words.ts';
+import { suppressionWords } from './suppression.ts';
+import { groupWords, named, silenceWords } from './words.ts';
 
 export type IntegrationAnswer = Pick<IntegrationFacts, 'receiver' | 'verdict' | 'answer'>;
 

@@ -1,14 +1,7 @@
 /** Phrases that several explanations use. */
-import type { Ack } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import { iso, msOf, type ReceiverRef } from '@tocsin/model';
-import { formatDuration } from '@tocsin/settings';
 import { sources } from './sources.ts';
-
-export const duration = (ms: number): string => formatDuration(ms);
-/** Nobody needs the milliseconds of a measured time above a second. */
-export const roughDuration = (ms: number): string =>
-  duration(ms < 1_000 ? Math.round(ms) : Math.round(ms / 1_000) * 1_000);
 
 /** `the group {alertname="Down"}`. A group key begins with the path of its route, which means nothing to people. */
 export function groupWords(groupKey: string): string {
@@ -29,8 +22,6 @@ export function silenceWords(tenant: Pick<TenantAlertmanager, 'hooks' | 'log'>, 
   const end = isUntilResolved ? `it is resolved${latest}` : iso(msOf(silence.endsAt));
   return `${id} (${silence.createdBy}: ${silence.comment}) until ${end}`;
 }
-
-export const list = (names: readonly string[]): string => names.join(', ');
 
 /** Describes a failure within a sentence: `HTTP 500: no such channel`. Its category is only shown if nothing else is known. */
 export function failureWords(failure: string, statusCode: number, error: string): string {
@@ -57,11 +48,3 @@ export function deliveredWords({ attempts, digestOf, isUnconfirmed, problem }: D
 /** Empty if everything was delivered as configured. */
 export const problemWords = (problem: string | undefined): string =>
   problem === undefined ? '' : `, but with a problem: ${problem}`;
-
-/** Returns a phrase like `by nina until … (rolling back)`. */
-export const ackWords = ({
-  createdBy,
-  until,
-  note = '',
-}: Pick<Ack, 'createdBy' | 'until'> & { readonly note?: string }): string =>
-  `by ${createdBy} until ${iso(until)}${note === '' ? '' : ` (${note})`}`;

@@ -20,7 +20,7 @@ import {
   type Fingerprint,
   type LabelSet,
 } from '@tocsin/model';
-import type { DeadLetters } from '../dead-letters/dead-letters.ts';
+import type { DeadLetters } from '../dead-letters/index.ts';
 
 export const isDamped = ({ route }: Pick<Group, 'route'>): boolean => route.resolveDelayMs !== undefined;
 

@@ -1,6 +1,6 @@
 /** Holds back the message "resolved" in routes with `resolve_delay`. `alerting/notification/delayed-ends` has the rules. */
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
-import type { DeadLetters } from '../dead-letters/dead-letters.ts';
+import type { DeadLetters } from '../dead-letters/index.ts';
 import type { Feature } from '../feature.ts';
 import { Damping, isDamped } from './damping.ts';
 

@@ -6,9 +6,8 @@
  * last element instead. Elements are sorted by key, then by id, so each one whose key stays the same appears once.
  */
 import { AppError, unexpected } from '@tocsin/kernel';
+import { jsonOrUndefined, compareUtf8, decodeUtf8, encodeUtf8, isWellFormed } from '@tocsin/wire';
 import type { Instant } from '@tocsin/model';
-import { compareUtf8, decodeUtf8, encodeUtf8, isWellFormed } from '@tocsin/wire';
-import { jsonOrUndefined } from '../common/json.ts';
 import { decodeBase64Url, encodeBase64Url } from './base64url.ts';
 
 /** Maximum length of a sort key in UTF-16 units. Longer values are sorted by their beginning, so that a cursor fits into a URL. */

@@ -12,8 +12,8 @@ import {
   type Seams,
   type WallMs,
 } from '@tocsin/kernel';
+import { jsonOrUndefined } from '@tocsin/wire';
 import type { Tenant } from '@tocsin/model';
-import { jsonOrUndefined } from '../common/json.ts';
 
 /** A crash loses the records of this period. */
 const COLLECT_MS = 2_000;

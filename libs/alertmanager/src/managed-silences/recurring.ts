@@ -10,6 +10,7 @@ import {
   requireShareOfQuota,
 } from '@tocsin/kernel';
 import { iso } from '@tocsin/model';
+import { shownMatcher } from '../common/shown-silences.ts';
 import {
   checkSilence,
   requireShareOfSilences,
@@ -17,7 +18,6 @@ import {
   withAuthor,
   type SilenceCall,
 } from '../common/silence-changes.ts';
-import { shownMatcher } from '../api-v2/silences-api.ts';
 import { descriptionOf, matcherSetsOf } from './fields.ts';
 import { managedSilencesOf, RECURRING_MAX } from './managed-silences.ts';
 import { ticketsOf } from './shown.ts';

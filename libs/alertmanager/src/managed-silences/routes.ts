@@ -9,10 +9,11 @@ import {
   postSilenceExtension,
   postSilences,
 } from '@tocsin/api';
-import { silenceCalls, silencePage } from '../api-v2/silences-api.ts';
+import { silenceCalls } from '../common/silence-changes.ts';
 import { handle } from '../http/handle.ts';
 import type { HttpApiDeps, V2Route } from '../http/route.ts';
 import { silenceImpact } from './impact.ts';
+import { silencePage } from './page.ts';
 import { deleteRecurring, listRecurring, saveRecurring } from './recurring.ts';
 import { expireSilences, extendSilences, saveSilences } from './save.ts';
 import { detailsOf } from './shown.ts';

@@ -11,10 +11,10 @@ import { TenantStates, type Group, type Hooks, type TenantAlertmanager } from '@
 import type { ReceiverHealth } from '@tocsin/api';
 import { append, dropOldest, withTimeout, type MonoMs, type WallMs } from '@tocsin/kernel';
 import { isSameReceiver, msOf, type ReceiverRef } from '@tocsin/model';
-import type { DeadLetters } from '../dead-letters/dead-letters.ts';
+import type { DeadLetters } from '../dead-letters/index.ts';
 import { callOthers, type PeerMethod } from '../http/peers.ts';
 import type { HttpApiDeps } from '../http/route.ts';
-import { receiversHealth } from '../ledger/receivers-health.ts';
+import type { receiversHealth } from '../ledger/index.ts';
 
 /** Above this number of groups, the oldest failure is forgotten. */
 const GROUPS_MAX = 1_000;
@@ -37,7 +37,9 @@ interface FailedAttempt extends Failure {
 }
 
 type ByGroup = Map<string, FailedAttempt[]>;
-type Cluster = Pick<HttpApiDeps, 'parts' | 'peerRequests'>;
+export interface Cluster extends Pick<HttpApiDeps, 'parts' | 'peerRequests'> {
+  readonly receiversHealth: typeof receiversHealth;
+}
 
 export const failureStates: TenantStates<Failures> = new TenantStates();
 
@@ -141,7 +143,7 @@ export class Failures {
   async #ask(cluster: Cluster): Promise<void> {
     const tenant = this.#tenant;
     await Promise.all([
-      receiversHealth(cluster.peerRequests, { input: {}, tenant }).then(({ receivers }) => {
+      cluster.receiversHealth(cluster.peerRequests, { input: {}, tenant }).then(({ receivers }) => {
         this.#failing = receivers.filter(({ state }) => state === 'failing' || state === 'paused');
       }),
       callOthers(cluster.peerRequests, tenant.tenant, listFailures, null).then(({ answers }) => {

@@ -1,16 +1,17 @@
 /** Sums up alerts as problems, for the first screen of the console. */
-import type { AlertmanagerCore, TenantAlertmanager } from '@tocsin/alertmanager-core';
+import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import { getProblems } from '@tocsin/api';
-import type { AckSource } from '../acks/per-problem.ts';
-import type { DeadLetters } from '../dead-letters/dead-letters.ts';
+import type { AckSource } from '../acks/index.ts';
+import type { ProblemFactsOf } from '../common/facts.ts';
+import type { DeadLetters } from '../dead-letters/index.ts';
 import { handle } from '../http/handle.ts';
-import { Failures, failureStates, listFailures } from './failures.ts';
+import { Failures, failureStates, listFailures, type Cluster } from './failures.ts';
 import type { LiveViews } from './live-views.ts';
 import { problemPage } from './problems-api.ts';
-import { sources, type ProblemFactsOf } from './sources.ts';
+import { sources } from './sources.ts';
 import type { Feature } from '../feature.ts';
 
-interface Deps {
+interface Deps extends Pick<Cluster, 'receiversHealth'> {
   readonly views: LiveViews;
   readonly acksOf: (tenant: TenantAlertmanager) => AckSource['acks'];
   readonly deadLettersOf: (tenant: TenantAlertmanager) => Pick<DeadLetters, 'openOf'>;
@@ -18,11 +19,11 @@ interface Deps {
   readonly factsOf: ProblemFactsOf;
 }
 
-export function problems({ acksOf, deadLettersOf, factsOf, views }: Deps): Feature {
-  let cluster: AlertmanagerCore | undefined;
+export function problems({ acksOf, deadLettersOf, factsOf, receiversHealth, views }: Deps): Feature {
+  let cluster: Cluster | undefined;
   return {
     name: 'problems',
-    beforeJoin: (core) => void (cluster = core),
+    beforeJoin: ({ parts, peerRequests }) => void (cluster = { parts, peerRequests, receiversHealth }),
     start(tenant) {
       sources.set(tenant, { acks: acksOf(tenant), factsOf });
       return { on: failureStates.set(tenant, new Failures(tenant, deadLettersOf(tenant), () => cluster)).on };

@@ -25,9 +25,9 @@ import type {
 import { areMatchersInScope, type HttpRequest, type WallMs } from '@tocsin/kernel';
 import { isHeartbeat, iso, msOf, type Alert } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
-import type { AckSource } from '../acks/per-problem.ts';
-import { ackOfProblem, isUnacknowledged } from '../acks/problem-acks.ts';
+import { type AckSource, ackOfProblem, isUnacknowledged } from '../acks/index.ts';
 import { summaryOf } from '../common/alert-query.ts';
+import type { ProblemContext, ProblemFacts } from '../common/facts.ts';
 import type { Call } from '../http/handle.ts';
 import { rankOf, urgencyName } from '../http/urgency.ts';
 import { failureStates } from './failures.ts';
@@ -35,7 +35,7 @@ import { folded } from './fold.ts';
 import type { LiveView } from './live-view.ts';
 import type { LiveViews } from './live-views.ts';
 import { notifiedReceivers } from './notified.ts';
-import { sources, type ProblemContext, type ProblemFacts } from './sources.ts';
+import { sources } from './sources.ts';
 import { tilesOf } from './tiles.ts';
 
 const FACET_VALUES_MAX = 50;

@@ -14,7 +14,7 @@ import type { Tile } from '@tocsin/api';
 import { append, type WallMs } from '@tocsin/kernel';
 import { iso, type Alert } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
-import { perProblem, type AckSource } from '../acks/per-problem.ts';
+import { perProblem, type AckSource } from '../acks/index.ts';
 import { rankOf, urgencyName } from '../http/urgency.ts';
 
 const TILES_MAX = 200;

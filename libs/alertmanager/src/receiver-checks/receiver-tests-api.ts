@@ -21,8 +21,7 @@ import { Malformed, ok } from '../http/answer.ts';
 import type { Call } from '../http/handle.ts';
 import { parseJson, readLabels } from '../http/post-body.ts';
 import type { HttpApiDeps } from '../http/route.ts';
-import { requireKnownDestinations } from '../routing/reading-secrets.ts';
-import { isRestrictedTenant, restrictedForTest } from '../routing/restricted-receivers.ts';
+import { requireKnownDestinations, isRestrictedTenant, restrictedForTest } from '../routing/index.ts';
 import { recordOnDemand } from '../common/last-deliveries.ts';
 import { sendOnDemand, type OnDemandOutcome } from './send-aside.ts';
 

@@ -4,6 +4,7 @@ import { AppError, unnamed, type Identity } from '@tocsin/kernel';
 import { annWith, grantOf } from '@tocsin/kernel/testing';
 import { readYaml } from '@tocsin/runtime';
 import { beforeAll, beforeEach, expect, it } from 'vitest';
+import { replayedAlertmanager } from '../alertmanager.ts';
 import { callersOf } from '../testing/callers.ts';
 import { HOUR, MINUTE, TestAlertmanager } from '../testing/test-alertmanager.ts';
 import type { ReplayJob, ReplayThread } from './job.ts';
@@ -31,7 +32,12 @@ beforeEach(() => {
     run(job) {
       jobs.push(job);
       const { clock, timers } = alertmanager.world;
-      return runReplayJob(structuredClone(job), { clock, timers, readDocument: readYaml });
+      return runReplayJob(structuredClone(job), {
+        alertmanager: replayedAlertmanager,
+        clock,
+        timers,
+        readDocument: readYaml,
+      });
     },
   };
 });

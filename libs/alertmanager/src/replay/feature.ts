@@ -25,15 +25,12 @@ import { checkLocation, iso } from '@tocsin/model';
 import type { Feature, RouteDeps } from '../feature.ts';
 import { handle, type Call } from '../http/handle.ts';
 import { inSlices } from '../http/slices.ts';
-import type { Ledger } from '../ledger/ledger.ts';
-import { notificationPage } from '../ledger/notifications-api.ts';
-import type { Period } from '../ledger/own-episodes.ts';
-import { readRecording } from '../ledger/read-recording.ts';
+import { type Ledger, notificationPage, type Period, type readRecording } from '../ledger/index.ts';
 import { comparedSecrets } from './compare-secrets.ts';
 import { warmUpOf } from './configuration.ts';
 import type { ChangeTask, PlainRecording, ReplayJob, ReplayThread } from './job.ts';
 import { REPEAT_INTERVAL_MAX_MS } from './noise/remedies.ts';
-import { preview, readQuestion } from './preview.ts';
+import { askPreview, type PreviewDeps } from './preview.ts';
 import { latestSent, type SentMessages } from './trust.ts';
 
 const DAY_MS = 86_400_000;
@@ -46,7 +43,13 @@ type Caller = Pick<Call<typeof postReplay>, 'request' | 'tenant'>;
 /** Without a change, the question is about noise. */
 type Question = Input<typeof postNoise>['body'] & Partial<Pick<ChangeTask, 'change'>>;
 
-export function replays(thread: ReplayThread | undefined, ledger: Ledger): Feature {
+interface Deps extends Omit<PreviewDeps, 'startObserved'> {
+  readonly thread: ReplayThread | undefined;
+  readonly ledger: Ledger;
+  readonly readRecording: typeof readRecording;
+}
+
+export function replays({ ledger, thread, ...sources }: Deps): Feature {
   let isBusy = false;
   /** The caller of the latest replay, and until when it must let another caller go first who was refused meanwhile. */
   let latest = { caller: '', givesWayUntil: -Infinity };
@@ -78,7 +81,13 @@ export function replays(thread: ReplayThread | undefined, ledger: Ledger): Featu
       const to = clock.wall();
       const wanted = to - days * DAY_MS;
       const period = { from: wanted - Math.max(warmUpOf(configuration.route), REPEAT_INTERVAL_MAX_MS), to };
-      const read = await readRecording(deps.peerRequests, tenant, period, undefined, thread.episodesMax());
+      const read = await sources.readRecording(
+        deps.peerRequests,
+        tenant,
+        period,
+        undefined,
+        thread.episodesMax(),
+      );
       const visible = scope && new Set<string>();
       if (visible !== undefined)
         await inSlices(read.episodes, timers, ({ labels }) => {
@@ -123,8 +132,8 @@ export function replays(thread: ReplayThread | undefined, ledger: Ledger): Featu
       handle(postReplay, (call) => run<ShownReplay>(deps, call, call.input.body)),
       handle(postNoise, (call) => run<ShownNoise>(deps, call, call.input.body)),
       handle(getPreview, (call) => {
-        const question = readQuestion(call, call.input);
-        return deps.turns.take(call.request, () => preview(deps, question, call.tenant.configuration));
+        const preview = askPreview({ ...deps, ...sources }, call, call.input);
+        return deps.turns.take(call.request, () => preview(call.tenant.configuration));
       }),
       handle(compareSecrets, comparedSecrets),
     ],

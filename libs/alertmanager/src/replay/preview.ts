@@ -49,16 +49,19 @@ import {
 } from '@tocsin/model';
 import { parseDuration } from '@tocsin/settings';
 import { watchTemplateWork } from '@tocsin/templating';
-import { acksOf } from '../acks/tenant-acks.ts';
-import { routeFacts } from '../explain/explain.ts';
-import { suppressionWords, type Suppression } from '../explain/suppression.ts';
-import { labelsOf } from '../explain/target.ts';
+import type { Suppression } from '../common/suppression.ts';
+import { routeFacts, type suppressionWords, labelsOf } from '../explain/index.ts';
 import type { Call } from '../http/handle.ts';
 import { timeOf } from '../http/query.ts';
-import type { HttpApiDeps } from '../http/route.ts';
 import { inSlices } from '../http/slices.ts';
-import { managedSilencesOf } from '../managed-silences/managed-silences.ts';
-import { acknowledge, addSilence, startVirtual, virtualWorld } from './virtual-alertmanager.ts';
+import type { ManagedSilences } from '../managed-silences/index.ts';
+import {
+  acknowledge,
+  addSilence,
+  startVirtual,
+  virtualWorld,
+  type ReplayedAlertmanager,
+} from './virtual-alertmanager.ts';
 
 const DAY_MS = 86_400_000;
 const SPAN_MAX_MS = 30 * DAY_MS;
@@ -80,7 +83,15 @@ const FIRES_ALREADY =
 /** These would add alerts of their own, such as `WatchdogMissing`, or only do regular work. */
 const LEFT_OUT = ['cluster-check', 'managed-silences', 'receiver-checks'];
 
-interface Question {
+/** What a preview needs from other features. */
+export interface PreviewDeps extends ReplayedAlertmanager {
+  readonly managedSilencesOf: (
+    tenant: TenantAlertmanager,
+  ) => Pick<ManagedSilences, 'behaviourOf' | 'recurring'>;
+  readonly suppressionWords: typeof suppressionWords;
+}
+
+interface Question extends PreviewDeps {
   readonly tenant: TenantAlertmanager;
   readonly scope: LabelScope;
   readonly labels: LabelSet;
@@ -89,11 +100,15 @@ interface Question {
   readonly resolvesAt: WallMs | undefined;
 }
 
-/** Throws AppError `invalid`, which names the field, or `permission`. */
-export function readQuestion(
+/**
+ * Throws AppError `invalid`, which names the field, or `permission`. The returned function answers for the running
+ * configuration or a draft, and its caller must have a turn of `ValidationTurns`.
+ */
+export function askPreview(
+  deps: PreviewDeps,
   { request: { scope }, tenant }: Pick<Call<typeof getPreview>, 'request' | 'tenant'>,
   input: Input<typeof getPreview>,
-): Question {
+): (configuration: CheckedConfiguration) => Promise<Preview> {
   const { clock, settings } = tenant.parts;
   const labels = labelsOf(input.labels, settings.matcherMode);
   requireInScope(scope, labels, 'an alert with these labels');
@@ -102,7 +117,16 @@ export function readQuestion(
     throw unexpected('at', 'a time within 10 years', input.at);
   const resolvesAfter = durationOf('resolvesAfter', input.resolvesAfter);
   const until = at + (durationOf('for', input.for) ?? DAY_MS);
-  return { tenant, scope, labels, at, until, resolvesAt: resolvesAfter && at + resolvesAfter };
+  const question = {
+    ...deps,
+    tenant,
+    scope,
+    labels,
+    at,
+    until,
+    resolvesAt: resolvesAfter && at + resolvesAfter,
+  };
+  return (configuration) => preview(question, configuration);
 }
 
 function durationOf(name: string, written = ''): number | undefined {
@@ -112,13 +136,8 @@ function durationOf(name: string, written = ''): number | undefined {
   return ms;
 }
 
-/** The caller must hold a turn of `ValidationTurns`. `configuration` is the running one or a draft. */
-export async function preview(
-  { startObserved }: Pick<HttpApiDeps, 'startObserved'>,
-  question: Question,
-  configuration: CheckedConfiguration,
-): Promise<Preview> {
-  const { at, labels, resolvesAt, tenant, until } = question;
+async function preview(question: Question, configuration: CheckedConfiguration): Promise<Preview> {
+  const { acksOf, at, labels, resolvesAt, startObserved, tenant, until } = question;
   const { clock, settings, timers } = tenant.parts;
   const { matched, tried } = explainRoutes(configuration.route, labels);
   const held = tenant.alerts.get(labels.fingerprint);
@@ -144,7 +163,7 @@ export async function preview(
   const posted = { labels, startsAt: instantOf(at), generatorUrl: '', traceparent: '', ...lasting };
   const [rejection] = virtual.alerts.put([posted]);
   if (rejection !== undefined) throw AppError.invalid(`labels: ${rejection.reason}`);
-  if (acknowledgedUntil !== undefined) acknowledge(virtual, labels, acknowledgedUntil - at);
+  if (acknowledgedUntil !== undefined) acknowledge(question, virtual, labels, acknowledgedUntil - at);
   if (resolvesAt !== undefined)
     world.at(resolvesAt - at, () => virtual.alerts.put([{ ...posted, endsAt: instantOf(resolvesAt) }]), true);
 
@@ -179,7 +198,7 @@ export async function preview(
 }
 
 /** The occurrences of a recurring silence are created one day ahead. */
-const lacksOccurrences = ({ tenant, until }: Question): boolean =>
+const lacksOccurrences = ({ managedSilencesOf, tenant, until }: Question): boolean =>
   until > tenant.parts.clock.wall() + DAY_MS && managedSilencesOf(tenant).recurring().length > 0;
 
 /** Preparing thousands of other receivers would take longer than the replay. */
@@ -205,7 +224,7 @@ async function inhibitorOf(
 }
 
 /** Returns the silences of the alert by their start, without those that others cover. */
-function silencesOf({ at, labels, tenant, until }: Question): readonly RecordedSilence[] {
+function silencesOf({ at, labels, managedSilencesOf, tenant, until }: Question): readonly RecordedSilence[] {
   // They are known to match, so their patterns need not be compiled again.
   const matcherSets = [labels.pairs.slice(0, 1).map(([name, value]) => createMatcher(name, '=', value))];
   const all = tenant.log.silences.matching(labels).map((silence) => {
@@ -316,7 +335,13 @@ class Steps {
     if (by.reason === 'silence' && !by.silences.every(isShown))
       return 'silenced by a silence outside of your scope';
     const running = { intervals: this.#intervals };
-    return suppressionWords({ alerts, hooks, log, running }, route, by, at, parts.clock.wall());
+    return this.#question.suppressionWords(
+      { alerts, hooks, log, running },
+      route,
+      by,
+      at,
+      parts.clock.wall(),
+    );
   }
 }
 

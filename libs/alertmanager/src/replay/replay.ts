@@ -22,17 +22,23 @@ import {
 } from '@tocsin/kernel';
 import { instantOf, LabelSet } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
-import { startObserved } from '../alertmanager.ts';
 import { RETENTION_MS, type ReplayConfiguration } from './configuration.ts';
 import { Observer } from './observer.ts';
 import type { Replay } from './result.ts';
-import { acknowledge, addSilence, startVirtual, virtualWorld } from './virtual-alertmanager.ts';
+import {
+  acknowledge,
+  addSilence,
+  startVirtual,
+  virtualWorld,
+  type ReplayedAlertmanager,
+} from './virtual-alertmanager.ts';
 
 const PERIOD_MAX_MS = 400 * 86_400_000;
 const EVENTS_PER_PASS = 500;
 const MENTIONS_MAX = 20_000_000;
 
 export interface ReplayOptions {
+  readonly alertmanager: ReplayedAlertmanager;
   /** The real ones, for the budget and for the passes of the event loop. */
   readonly clock: Clock;
   readonly timers: Timers;
@@ -54,7 +60,12 @@ export async function replay(
   recording: Recording,
   options: ReplayOptions,
 ): Promise<Replay> {
-  const { budget: { mentions = MENTIONS_MAX, timeMs = Infinity } = {}, clock, timers } = options;
+  const {
+    alertmanager,
+    budget: { mentions = MENTIONS_MAX, timeMs = Infinity } = {},
+    clock,
+    timers,
+  } = options;
   const begin = recording.from - (options.warmUpMs ?? loaded.warmUpMs);
   if (recording.to - recording.from > PERIOD_MAX_MS) {
     const length = formatDuration(Math.round((recording.to - recording.from) / 86_400_000) * 86_400_000);
@@ -72,7 +83,7 @@ export async function replay(
   const observer: Observer = new Observer(loaded, recording, world.clock);
   const { isNotifyingOnce = false, matcherMode = 'fallback' } = loaded.input;
   const { tenant, warn, warnings } = await startVirtual(world, {
-    start: (parts) => startObserved(parts, idleFeatures(loaded), observer.feature),
+    start: (parts) => alertmanager.startObserved(parts, idleFeatures(loaded), observer.feature),
     configuration: loaded.configuration,
     settings: { isNotifyingOnce, matcherMode, retentionMs: RETENTION_MS },
   });
@@ -115,7 +126,7 @@ export async function replay(
     if (acknowledgedAt < endsAt)
       at(
         acknowledgedAt,
-        () => void (arrivals.length > 0 && acknowledge(tenant, labels, ACK_DURATION_MAX_MS)),
+        () => void (arrivals.length > 0 && acknowledge(alertmanager, tenant, labels, ACK_DURATION_MAX_MS)),
       );
     if (endsAt > arrivesAt && endsAt <= recording.to) at(endsAt, () => put(episode, endsAt));
   }

@@ -12,14 +12,14 @@ import type { ShownNoise, ShownReplay } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import { createMatcher, LabelSet, type Matcher } from '@tocsin/model';
 import type { DocNode, ReadDocument } from '@tocsin/settings';
-import { withTemplate, withWrittenPart } from '../routing/parts.ts';
+import { withTemplate, withWrittenPart } from '../routing/index.ts';
 import { replayChange } from './compare.ts';
 import { loadForReplay, type ReplayConfiguration } from './configuration.ts';
 import type { ChangeTask, PlainRecording, ReplayJob } from './job.ts';
 import { analyseNoise } from './noise/analyse.ts';
 import type { ReplayOptions } from './replay.ts';
 
-interface Seams extends Pick<ReplayOptions, 'clock' | 'timers'> {
+interface Seams extends Pick<ReplayOptions, 'alertmanager' | 'clock' | 'timers'> {
   readonly readDocument: ReadDocument;
 }
 

@@ -26,7 +26,8 @@ import {
   type WallMs,
 } from '@tocsin/kernel';
 import { instantOf, LabelSet } from '@tocsin/model';
-import { acksOf } from '../acks/tenant-acks.ts';
+import type { Acks } from '../acks/index.ts';
+import type { HttpApiDeps } from '../http/route.ts';
 
 const MINUTE_MS = 60_000;
 const WARNINGS_MAX = 10;
@@ -51,6 +52,11 @@ export const virtualWorld = (
     turn: () => new Promise((resolve) => void timers.after(0, resolve)),
     repeat: (step) => repeat(timers, step, eventsPerPass, afterPass),
   });
+
+/** The alertmanager with all features, which this folder cannot import because it is one of them. */
+export interface ReplayedAlertmanager extends Pick<HttpApiDeps, 'startObserved'> {
+  readonly acksOf: (tenant: TenantAlertmanager) => Pick<Acks, 'create' | 'of'>;
+}
 
 interface Setup {
   readonly start: (parts: AlertmanagerParts) => Promise<AlertmanagerCore>;
@@ -96,7 +102,12 @@ export function addSilence(
   log.silences.merge([silenceVersion(content, instantOf(now), parts.settings)], now);
 }
 
-export function acknowledge(tenant: TenantAlertmanager, labels: LabelSet, durationMs: number): void {
+export function acknowledge(
+  { acksOf }: ReplayedAlertmanager,
+  tenant: TenantAlertmanager,
+  labels: LabelSet,
+  durationMs: number,
+): void {
   const alert = tenant.alerts.get(labels.fingerprint);
   if (alert === undefined) return;
   acksOf(tenant)

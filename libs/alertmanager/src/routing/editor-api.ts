@@ -10,20 +10,22 @@ import {
   withMuteTiming,
   withoutIntegrations,
 } from '@tocsin/alerting';
-import { withTemplates, type CheckedConfiguration } from '@tocsin/alertmanager-core';
 import {
+  type getPreview,
+  type Input,
+  type Preview,
   getRouting,
   previewRouting,
   type RoutingPreview,
   type ShownReceiver,
   type ShownRouting,
 } from '@tocsin/api';
+import { withTemplates, type CheckedConfiguration } from '@tocsin/alertmanager-core';
 import { AppError, orAppError, unexpected } from '@tocsin/kernel';
 import { formatDocument, inFile, type DocNode } from '@tocsin/settings';
-import { errorsOf, validateBytesMax } from '../api-v2/config-validate.ts';
+import { errorsOf, validateBytesMax } from '../common/validation.ts';
 import { handle, type Call } from '../http/handle.ts';
-import { requireAdminApi, type V2Route } from '../http/route.ts';
-import { preview, readQuestion } from '../replay/preview.ts';
+import { requireAdminApi, type V2Route, type HttpApiDeps } from '../http/route.ts';
 import { partIn, partsIn, withTemplate, withWrittenPart } from './parts.ts';
 import { apiOwned, documentIn, requireApiOwned, routingOf, type RoutingDeps } from './routing-request.ts';
 import { routingText, writtenRouting } from './routing.ts';
@@ -35,7 +37,14 @@ interface Draft extends Pick<RoutingPreview, 'part' | 'warnings'> {
   readonly configuration: CheckedConfiguration;
 }
 
-export function editorRoutes(deps: RoutingDeps): readonly V2Route[] {
+/** Checks the question, and returns the function that answers it for a draft. That needs a turn of `deps.turns`. */
+export type AskPreview = (
+  deps: HttpApiDeps,
+  caller: Pick<Call<typeof getPreview>, 'request' | 'tenant'>,
+  input: Input<typeof getPreview>,
+) => (configuration: CheckedConfiguration) => Promise<Preview>;
+
+export function editorRoutes(deps: RoutingDeps, askPreview: AskPreview): readonly V2Route[] {
   // Parsing takes a second per megabyte, so each stored or running configuration is parsed once.
   const documents = new WeakMap<object, DocNode>();
   const parsed = (owner: object, config: string): DocNode => {
@@ -126,7 +135,7 @@ export function editorRoutes(deps: RoutingDeps): readonly V2Route[] {
     const isNamed = kind === 'mute-timing' || kind === 'template';
     if (isNamed === (name.trim() === ''))
       throw unexpected('name', isNamed ? 'a name' : `no name for the ${kind}`, name);
-    const question = labels === undefined ? undefined : readQuestion(call, { labels: [labels], at });
+    const preview = labels === undefined ? undefined : askPreview(deps, call, { labels: [labels], at });
     return deps.turns.take(request, async () => {
       let draft: Draft;
       try {
@@ -141,7 +150,7 @@ export function editorRoutes(deps: RoutingDeps): readonly V2Route[] {
       const { configuration, part, warnings } = draft;
       for (const known of [...(tenant.configuration.route.ruleRoutes?.examples() ?? [])])
         configuration.route.ruleRoutes?.startOf(known.labels, known.annotations);
-      const alert = question === undefined ? null : await preview(deps, question, configuration);
+      const alert = preview === undefined ? null : await preview(configuration);
       return { errors: [], warnings, alert, part };
     });
   }

@@ -3,7 +3,7 @@ import type { AlertmanagerCore, AlertmanagerParts } from '@tocsin/alertmanager-c
 import { inBackground } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import type { Feature, RouteDeps } from '../feature.ts';
-import { editorRoutes } from './editor-api.ts';
+import { editorRoutes, type AskPreview } from './editor-api.ts';
 import { provisioningRoutes } from './grafana-api.ts';
 import { mimirRoutes } from './mimir-api.ts';
 import { exportConfiguration, EXPORT_PATH } from './provisioning-export.ts';
@@ -15,7 +15,11 @@ export interface RoutingParts {
   readonly routing?: RoutingStorage;
 }
 
-export function routing(parts: AlertmanagerParts & RoutingParts, life: AlertmanagerCore['life']): Feature {
+export function routing(
+  parts: AlertmanagerParts & RoutingParts,
+  life: AlertmanagerCore['life'],
+  askPreview: AskPreview,
+): Feature {
   const stored = parts.routing && new StoredRouting(parts, parts.routing);
   life.onStop('stop following edits', 1_000, async () => stored?.stop());
 
@@ -53,7 +57,7 @@ export function routing(parts: AlertmanagerParts & RoutingParts, life: Alertmana
       'view-changed': (view) => stored?.onView(view),
       reloaded: ({ isFull }) => isFull && inBackground(parts.timers, () => stored?.importFiles()),
     },
-    routes: (given) => editorRoutes(depsOf(given)),
+    routes: (given) => editorRoutes(depsOf(given), askPreview),
     otherRoutes(given) {
       const deps = depsOf(given);
       return [

@@ -4,8 +4,8 @@
  * point within the same second. Rules in provisioning files are checked with the configuration instead.
  */
 import { AppError, type RuleStore } from '@tocsin/kernel';
+import { jsonOrUndefined } from '@tocsin/wire';
 import { goQuote, type Tenant } from '@tocsin/model';
-import { jsonOrUndefined } from '../common/json.ts';
 
 export interface RoutingNames {
   readonly receivers: readonly string[];

@@ -6,6 +6,7 @@ import { loopback, RuleTable, type HttpRequest } from '@tocsin/kernel';
 import { readYaml } from '@tocsin/runtime';
 import { encodeUtf8 } from '@tocsin/wire';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { replayedAlertmanager } from '../../alertmanager.ts';
 import { TestAlertmanager, HOUR, MINUTE, textOf } from '../../testing/test-alertmanager.ts';
 import { runReplayJob } from '../../replay/run-job.ts';
 import { FakeCluster } from '../../testing/fake-cluster.ts';
@@ -188,7 +189,12 @@ beforeAll(async () => {
     cluster: () => cluster,
     replayThread: {
       episodesMax: () => 1_000,
-      run: (job) => runReplayJob(job, { ...alertmanager.service.parts, readDocument: readYaml }),
+      run: (job) =>
+        runReplayJob(job, {
+          alertmanager: replayedAlertmanager,
+          ...alertmanager.service.parts,
+          readDocument: readYaml,
+        }),
     },
   });
   await alertmanager.start();

@@ -3,7 +3,7 @@ import { schemaOfType, type ReceiverConfig, type RouteNode } from '@tocsin/alert
 import { counted } from '@tocsin/cluster';
 import { formatDuration } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
-import { roughDuration } from '../../explain/words.ts';
+import { roughDuration } from '../../common/words.ts';
 import type { ChangedAlerts, Remedy, ReplayReport } from '../report.ts';
 import type { SettingValue } from './changes.ts';
 import { isShort, percentile, weightOf, type Part } from './figures.ts';

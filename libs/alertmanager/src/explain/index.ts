@@ -1,0 +1,3 @@
+export { routeFacts } from './explain.ts';
+export type { suppressionWords } from './suppression.ts';
+export { labelsOf } from './target.ts';

@@ -1,0 +1,1 @@
+export type { ManagedSilences } from './managed-silences.ts';
