@@ -35,7 +35,7 @@ const pagesBelow = (folder) =>
 const pages = [...pagesBelow('docs').sort(), ...Object.keys(OUTSIDE)];
 const pagesIn = (folder) => pages.filter((page) => posix.dirname(page) === folder);
 
-/** Returns the name of a page on the site: `docs/adr/README.md` becomes `adr/index.md`. */
+/** Returns the name of a page on the site: `docs/design/README.md` becomes `design/index.md`. */
 export const nameOf = (page) =>
   OUTSIDE[page] ?? page.replace(/^docs\//, '').replace(/README\.md$/, 'index.md');
 

@@ -25,7 +25,7 @@ export const miniSearch = {
     boostDocument: (id, term, { title, titles }) => {
       const isExact = title.toLowerCase().replace(/^-+/, '') === term;
       const isWholePage = titles.length === 0;
-      const isBackground = /\/(?:adr\/|spec\/|changelog\.)/.test(id);
+      const isBackground = /\/(?:design\/|changelog\.)/.test(id);
       return (isExact ? 2 : 1) * (isWholePage ? 3 : 1) * (isBackground ? 0.15 : 1);
     },
   },

@@ -21,7 +21,7 @@ export const differences: readonly Difference[] = [
     verdict: 'unreached',
   },
   {
-    why: 'With HTTP/2, undici loses answers, which causes duplicates (ADR 37).',
+    why: 'With HTTP/2, undici loses answers, which causes duplicates.',
     servers: ['HTTP: only HTTP/2'],
     verdict: 'unreached',
   },

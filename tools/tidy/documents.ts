@@ -91,6 +91,29 @@ const citation = /\b((?:docs|conformance)\/[\w/-]+\.md)(?: ([\d.]*\d))?/g;
 /** A citation may go on in the next line of a comment. */
 const withoutCommentMarks = (text: string): string => text.replaceAll(/\n\s*(?:\*|\/\/) /g, ' ');
 
+const DESIGN_PAGES_MAX = 10;
+const DESIGN_WORDS_MAX = 1_500;
+const DECISIONS_MAX = 30;
+
+/** The design stays short enough to be read, so a change has to rewrite a page and cannot just add one. */
+export function designFindings(house: House): readonly Finding[] {
+  const pagesIn = (folder: string): readonly SourceFile[] =>
+    house.files.filter(({ path }) => dirname(path) === folder && path.endsWith('.md'));
+  const findings: Finding[] = [];
+  const limit = (where: string, count: number, unit: string, max: number): void => {
+    if (count > max) findings.push({ where, what: `has ${count} ${unit}, and at most ${max} are allowed` });
+  };
+  const pages = pagesIn('docs/design');
+  const decisions = pagesIn('docs/design/decisions').filter(({ path }) => !path.endsWith('/README.md'));
+  limit('docs/design', pages.length, 'pages', DESIGN_PAGES_MAX);
+  limit('docs/design/decisions', decisions.length, 'decisions', DECISIONS_MAX);
+  for (const { path, text } of pages) {
+    limit(path, text.split(/\s+/).filter((word) => /\w/.test(word)).length, 'words', DESIGN_WORDS_MAX);
+    if (!/^```text\n[^`]*[─│]|^!\[/m.test(text)) findings.push({ where: path, what: 'has no picture' });
+  }
+  return findings;
+}
+
 /** Written apart, so that this file is not its own first finding. */
 const machinePaths = new RegExp(
   [

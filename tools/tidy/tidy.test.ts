@@ -7,7 +7,13 @@ import { describe, expect, it } from 'vitest';
 import { circleFindings } from './circles.ts';
 import { deadExportFindings } from './dead-exports.ts';
 import { deadFileFindings, focusedTestFindings } from './dead-files.ts';
-import { citationFindings, dependencyPageFindings, linkFindings, traceFindings } from './documents.ts';
+import {
+  citationFindings,
+  dependencyPageFindings,
+  designFindings,
+  linkFindings,
+  traceFindings,
+} from './documents.ts';
 import { featureFindings, FEATURES_ROOT } from './features.ts';
 import { packagesOf, readHouse, rootDir, type Finding, type House } from './house.ts';
 import { dependencyFindings, layerFindings } from './layers.ts';
@@ -51,6 +57,7 @@ describe('this repository', () => {
   it('has no test that shuts the others up', () => expect(show(focusedTestFindings(house))).toEqual([]));
   it('has no broken link in its documents', () => expect(show(linkFindings(house))).toEqual([]));
   it('cites only pages and sections that exist', () => expect(show(citationFindings(house))).toEqual([]));
+  it('has a few short design pages and decisions', () => expect(show(designFindings(house))).toEqual([]));
   it('names no path and no registry of one machine', () =>
     expect(show(traceFindings(house, registryHosts()))).toEqual([]));
   it('gives a reason for each dependency', () => expect(show(dependencyPageFindings(house))).toEqual([]));
@@ -252,6 +259,26 @@ describe('the rules find what is planted', () => {
     expect(found.map(({ what }) => what)).toEqual([
       `cites ${pages}/gossip.md 2.9, and the page has no such section`,
       `cites ${pages}/chat.md, which does not exist`,
+    ]);
+  });
+
+  it('design: too many pages, words or decisions, and a page without a picture', () => {
+    const picture = '```text\n──▶\n```\n';
+    const pages = (folder: string, count: number, text: string): Record<string, string> =>
+      Object.fromEntries(Array.from({ length: count }, (_, index) => [`docs/${folder}/${index}.md`, text]));
+    const found = (files: Record<string, string>): readonly string[] => show(designFindings(plant(files)));
+    const full = {
+      ...pages('design', 10, picture + 'a '.repeat(1_499)),
+      ...pages('design/decisions', 30, ''),
+    };
+    expect(found(full)).toEqual([]);
+    expect(found({ ...pages('design', 11, picture), ...pages('design/decisions', 31, '') })).toEqual([
+      'docs/design: has 11 pages, and at most 10 are allowed',
+      'docs/design/decisions: has 31 decisions, and at most 30 are allowed',
+    ]);
+    expect(found(pages('design', 1, 'a '.repeat(1_501)))).toEqual([
+      expect.stringContaining('has 1501 words'),
+      expect.stringContaining('has no picture'),
     ]);
   });
 

@@ -15,8 +15,6 @@
  *
  * Usually `startsAt` tells episodes apart. It fails if an alert fires again with a new start within its episode, or
  * with its old start in the next one. An `EpisodeMark` corrects it then.
- *
- * Why: docs/adr/0117-episodes.md
  */
 import type { WallMs } from '@tocsin/kernel';
 import {

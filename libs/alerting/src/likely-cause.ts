@@ -3,8 +3,6 @@
  *
  * Chooses the problem that people should look at first. It is called the likely cause only with evidence from the
  * current incident, because a wrong hint costs more time than none.
- *
- * Why: docs/adr/0142-no-alert-speaks-for-a-problem.md
  */
 import type { WallMs } from '@tocsin/kernel';
 import { msOf } from '@tocsin/model';

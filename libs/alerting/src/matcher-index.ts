@@ -12,8 +12,6 @@
  * such a text is returned for every alert.
  *
  * The results are only candidates: the caller still has to match them.
- *
- * Why: docs/adr/0013-an-index-by-required-texts.md
  */
 import {
   commonPrefix,

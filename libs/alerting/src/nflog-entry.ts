@@ -22,7 +22,7 @@ export interface NflogEntry {
 /** The mark is among the data of the receiver, because Prometheus Alertmanager accepts any key there. */
 const UNCONFIRMED_KEY = 'tocsinUnconfirmed';
 
-/** Whether the message of an entry may not have arrived (ADR 124). */
+/** Whether the message of an entry may not have arrived. */
 export const isUnconfirmedEntry = ({ receiverData }: NflogEntry): boolean =>
   receiverData.has(UNCONFIRMED_KEY);
 

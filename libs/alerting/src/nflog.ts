@@ -86,8 +86,6 @@ const CONTENT_NANOS = 65_521;
 /**
  * Replicas flush at the same time, so both sides of a partition often notify in the same millisecond. With equal times,
  * each would keep its own entry for good. So the nanoseconds depend on the alerts, in any order.
- *
- * Why: docs/adr/0198-different-entries-have-different-times.md
  */
 function nanosOf({ firing, resolved }: Notified): number {
   let nanos = 0;

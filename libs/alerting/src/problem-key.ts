@@ -6,8 +6,6 @@
  * A problem is the alerts with the same name and the same group labels. Where routes group differently, the group with
  * the most labels counts, since it says most about where the trouble is. People can also regroup by a label of their
  * choice. The key then ends with that label, so it is enough to find the alerts again.
- *
- * Why: docs/adr/0141-a-problem-has-one-name.md
  */
 import { isHeartbeat, LabelSet } from '@tocsin/model';
 

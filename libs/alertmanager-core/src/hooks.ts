@@ -8,7 +8,7 @@
  *  - Hooks that take part in a decision are synchronous, so that nothing is awaited between barrier and send.
  *  - A feature that throws loses its own effect. The core goes on as if that hook did not exist.
  *
- * Why: docs/adr/0133-a-small-core-with-features.md
+ * Why: docs/design/decisions/07-a-small-core.md
  */
 import type {
   Batch,

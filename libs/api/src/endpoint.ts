@@ -6,8 +6,6 @@
  *
  * Clients check answers, also those of replicas of another release. So they ignore unknown fields, and fixed words
  * are declared with `word`, which accepts new ones. After 0.1.0, a field that is added to an output must be optional.
- *
- * Why: docs/adr/0134-each-endpoint-is-declared-once.md
  */
 import type { RouteAccess } from '@tocsin/kernel';
 import type * as v from 'valibot';

@@ -3,7 +3,7 @@
  *
  * The interface between an alertmanager and its cluster. It is implemented by memberlist (the default), by
  * Redis and NATS, and by the simulator. All calls happen on the main thread. The sockets and the gossip
- * engine are in a worker thread (docs/design/README.md).
+ * engine are in a worker thread (docs/design/who-sends.md).
  */
 import type { HostPort } from '@tocsin/kernel';
 import type { Examination } from './probes/examination.ts';

@@ -1,7 +1,7 @@
 /**
  * @module evaluation/evaluation-budget
  *
- * What the templates of a rule may use in one evaluation (docs/adr/0111-templates-share-budgets.md).
+ * What the templates of a rule may use in one evaluation.
  *
  * Labels identify an alert. If they depended on what other series or rules have spent, the alert would be resolved
  * and fire again under another name. So the labels of each alert have a budget of their own, which is always the

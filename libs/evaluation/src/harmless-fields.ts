@@ -1,6 +1,6 @@
 /**
  * Fields of other programs that Tocsin does not read, and why this changes nothing about who is notified of what. Every
- * other field that no reader asks for is reported (docs/adr/0154-fields-that-nobody-reads-are-reported.md).
+ * other field that no reader asks for is reported.
  */
 import type { HarmlessFields } from '@tocsin/settings';
 

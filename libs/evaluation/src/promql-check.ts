@@ -1,7 +1,7 @@
 /**
  * @module evaluation/promql-check
  *
- * Finds the errors in a PromQL expression without a Prometheus (docs/adr/0150-promql-is-checked-without-prometheus.md).
+ * Finds the errors in a PromQL expression without a Prometheus.
  *
  * The grammar is the one that Prometheus publishes for editors. It accepts much more than the server does, because an
  * editor must understand unfinished text: a string need not be closed, and a range can follow any expression. So this

@@ -57,7 +57,7 @@ const DEFAULTS: HttpConfig = {
 /** Returns the defaults if there are no settings. Throws AppError `invalid`, which names the field. */
 export function readHttpConfig(settings: JsonSettings | undefined, deps: HttpConfigDeps): HttpConfig {
   if (settings === undefined) return DEFAULTS;
-  // Accepted but ignored: we always use HTTP/1.1 (docs/adr/0037).
+  // Accepted but ignored: we always use HTTP/1.1 (docs/design/decisions/24-connections-behave-like-go.md).
   settings.boolean('enable_http2', true);
   const config: HttpConfig = {
     authorization: readAuthorization(settings, deps),

@@ -4,7 +4,7 @@
  * The store for the past: the ledger, the state history of rules and the audit trail. Entries are only appended, and
  * deleted when they are old or too many. It is separate from `StateStore`, which loads everything at a start.
  *
- * Why: docs/adr/0139-one-store-for-the-past.md
+ * Why: docs/design/storage.md
  */
 import type { AuditRecord } from './access/audit.ts';
 import type { HistoryEntry, HistoryRecord } from './entries.ts';

@@ -92,8 +92,7 @@ export interface AdminApiPolicy extends KnownHosts {
 
 /**
  * Returns the reason why this caller may not use an API that changes rules, sends messages or runs code from
- * the request. Returns undefined if the caller may use it. Access to the port alone must not be enough
- * (docs/adr/0069-admin-apis-need-a-login.md).
+ * the request. Returns undefined if the caller may use it. Access to the port alone must not be enough.
  */
 export function adminApiRefusal(
   request: Pick<HttpRequest, 'method' | 'headers' | 'identity'>,

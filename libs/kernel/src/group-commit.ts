@@ -12,8 +12,6 @@
  *  - At most one merge per kind runs at a time. Kinds do not wait for each other.
  *  - Within a kind, rows are stored in the order in which their keys were first queued.
  *  - Each key is queued only once. A newer version replaces the older one and keeps its place.
- *
- * Why: docs/adr/0035-senders-wait-for-the-store.md
  */
 import { backOffMs, withJitter } from './back-off.ts';
 import { AppError, InvariantError, assert, messageOf } from './errors.ts';

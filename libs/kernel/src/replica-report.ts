@@ -4,8 +4,6 @@
  * What a scheduler or an alertmanager reports to the console service: its name, its version, and which changes are in
  * effect. The report consists of response headers, and only requests that ask for it get one. Other programs
  * ignore the question, which is how the console service recognises and refuses them.
- *
- * Why: docs/adr/0084-writes-through-the-console-service.md
  */
 import type { HttpHandler, HttpRequest, HttpResponse } from './http.ts';
 

@@ -4,7 +4,7 @@
  * Interfaces for everything that makes programs unpredictable: time, randomness and network. In production
  * they are implemented with Node.js, and in the simulator with virtual time and a virtual network.
  *
- * Why: docs/adr/0003-seams-and-simulation.md
+ * Why: docs/design/testing.md
  */
 
 import type { Meter } from './metrics.ts';

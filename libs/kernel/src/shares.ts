@@ -9,8 +9,6 @@
  * So nobody is limited until the capacity is used up. From then on, the caller who holds most gives up its oldest
  * claim. Some claims cannot be taken back, for example that of a running handler. A caller who holds less than their
  * owner may then exceed the capacity, but all claims together never exceed twice the capacity.
- *
- * Why: docs/adr/0110-callers-share-the-server.md
  */
 
 /**

@@ -12,8 +12,6 @@
  * - Work is counted and not timed, so it has the same order in the simulator.
  * - Pieces of one kind run in the order of their arrival.
  * - Nothing is dropped. Callers limit the queues: each has one piece waiting, or one for each request that it accepted.
- *
- * Why: docs/adr/0109-large-groups-and-the-order-of-work.md
  */
 import type { Timers } from './seams.ts';
 

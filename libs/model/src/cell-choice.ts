@@ -5,7 +5,7 @@
  * retry, because a cell forwards what belongs to another one, or refuses it. So whenever something is unknown, more
  * replicas are chosen, and never none.
  *
- * Why: docs/adr/0185-senders-learn-the-cells.md
+ * Why: docs/design/tenants-and-cells.md
  */
 import { compareUtf8 } from '@tocsin/wire';
 import type { Tenant } from './alert.ts';

@@ -10,8 +10,6 @@
  *
  * All patterns of a silence or a request share a budget (`sharePatternBudget`). A pattern that is compiled on its
  * own has a separate budget.
- *
- * Why: docs/adr/0066-work-of-patterns-is-counted.md
  */
 import { AppError } from '@tocsin/kernel';
 import { goQuote } from './go-quote.ts';

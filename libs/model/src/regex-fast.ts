@@ -5,7 +5,7 @@
  * around and between them. For other simple patterns it compares the literal start and end, and uses an automaton
  * for the rest. Returns undefined for every other pattern, valid or not.
  *
- * Why: docs/adr/0014-patterns-without-the-engine.md
+ * Why: docs/design/decisions/25-patterns-without-the-engine.md
  */
 import { automaton } from './regex-automaton.ts';
 import type { PatternWork } from './regex-cost.ts';

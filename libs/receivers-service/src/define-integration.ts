@@ -5,7 +5,7 @@
  * of them have in common: it reads settings and templates and applies `http_config`, `max_alerts` and
  * `timeout`.
  *
- * Why: docs/adr/0057-integrations-are-tables-of-settings.md
+ * Why: docs/design/alert-path.md
  */
 import {
   maskAckTokens,

@@ -1,5 +1,5 @@
 /**
- * The bigger the outage, the more the message must say (docs/adr/0123-messages-use-the-limit-of-their-service.md).
+ * The bigger the outage, the more the message must say.
  * Every integration sends groups of all sizes, and this test reads the requests as the service would.
  */
 import * as fc from 'fast-check';

@@ -6,8 +6,6 @@
  * measured, until the longest cut that fits is known. Templates are not rendered again.
  *
  * A shortened message says so, counts all its alerts, and keeps its notice, such as the one of an escalation.
- *
- * Why: docs/adr/0123-messages-use-the-limit-of-their-service.md
  */
 import { tooLargeNotice } from '@tocsin/contracts';
 import { escapeHtmlText } from '@tocsin/templating';

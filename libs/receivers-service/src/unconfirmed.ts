@@ -1,8 +1,7 @@
 /**
  * A redirect with 301, 302 or 303 turns a POST into a GET without the message. The server may have taken the message
- * before it answered so, or never have read it.
- *
- * Why: docs/adr/0124-a-redirected-message-is-unconfirmed.md
+ * before it answered so, or never have read it. A retry would be dropped again or be a duplicate, so the message
+ * counts as delivered, and is marked as unconfirmed.
  */
 import { answerFields } from './http/chat-answer.ts';
 import type { HttpAnswer } from '@tocsin/http-client';

@@ -1,6 +1,6 @@
 /**
  * Fits the process into the memory that it has. V8 knows the limit of a container, but it assumes a heap of at least
- * 256 MiB, and prefers speed to size. Why: ADR 15 and ADR 108.
+ * 256 MiB, and prefers speed to size.
  */
 import { totalmem } from 'node:os';
 import { PerformanceObserver } from 'node:perf_hooks';
@@ -58,7 +58,7 @@ let isYoungLimited = false;
 /**
  * Lets the young generation grow only with the alerts, whose estimated size `heldBytes` returns. Otherwise any steady
  * load doubles it until it has 128 MiB on Node.js 24, however little the process holds. Its limit cannot be changed after
- * the start, but its growth can be turned off and on. That also applies to worker threads. Why: ADR 194.
+ * the start, but its growth can be turned off and on. That also applies to worker threads.
  */
 export function limitYoungGeneration({ processBytes }: Memory, heldBytes: () => number): void {
   if (processBytes <= SMALL_BYTES || SEMI_SPACE.test(givenFlags())) return;

@@ -1,7 +1,6 @@
 /**
  * Gives `systemctl start` and `systemctl reload` their results. Both functions do nothing outside of systemd.
- *
- * Why: docs/adr/0152-systemctl-waits-for-the-result.md
+ * Only the program knows whether its flags, files and ports work, so it reports that itself.
  */
 import { execFile } from 'node:child_process';
 import { renameSync, writeFileSync } from 'node:fs';

@@ -5,7 +5,7 @@
  * document, with merge keys. Scalars stay texts, because only the caller knows their type. The set
  * `alertmanager/yaml` of the conformance data compares the results with those of Go.
  *
- * Why: docs/adr/0077-our-own-yaml-reader.md
+ * Why: docs/design/decisions/22-our-own-yaml-reader.md
  */
 import { AppError, InvariantError } from '@tocsin/kernel';
 import {

@@ -11,8 +11,6 @@
  *   stops.
  * - At most `windowBatches` batches are unacknowledged.
  * - If two versions of an alert are delivered, the newer one is delivered last.
- *
- * Why: docs/adr/0051-one-sender-for-grpc-and-http.md
  */
 import { AppError, backOffMs, messageOf, noSpan, serverAttributes, spans, withJitter } from '@tocsin/kernel';
 import type {

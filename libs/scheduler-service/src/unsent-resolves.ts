@@ -8,8 +8,6 @@
  *
  * While this process was down, a stored alert may have started firing again, and another scheduler may have
  * sent that. So stored alerts are only sent after every rule was evaluated once.
- *
- * Why: docs/adr/0052-resolved-alerts-wait-for-unreachable-alertmanagers.md
  */
 import { alertBatchCodec } from '@tocsin/contracts';
 import { messageOf, withTimeout } from '@tocsin/kernel';

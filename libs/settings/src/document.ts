@@ -4,8 +4,6 @@
  * Represents a parsed configuration file as plain nodes with positions, so that the code that interprets it
  * does not depend on a YAML library. Scalars keep their source text, because their type depends on the field:
  * `007` is the text "007" for a string, and `yes` is true for a boolean.
- *
- * Why: docs/adr/0006-documents-as-nodes.md
  */
 import { AppError, orAppError, requireInputLimits, type LargerLimit } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';

@@ -15,7 +15,7 @@
  *    backup, or replaced by a standby that missed the last rows.
  *  - Problems with the files alone stop nothing. Afterwards the files get the rows that they missed.
  *
- * Why: docs/adr/0034-files-beside-the-database.md
+ * Why: docs/design/storage.md
  */
 import { AppError, delay, loadPageOf, messageOf } from '@tocsin/kernel';
 import type { RowCollector, RowCollectors, Seams, StateKind, StateRow, StateStore } from '@tocsin/kernel';

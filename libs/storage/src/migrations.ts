@@ -8,7 +8,7 @@
  * releases. The first one stops using it. The second one removes it, and sets `readableFrom` to the last
  * migration of the first.
  *
- * Why: docs/adr/0072-an-update-can-be-undone.md
+ * Why: docs/design/decisions/09-upgrades-can-be-undone.md
  */
 export interface Migration {
   /** Versions are 1, 2, 3 and so on, without gaps. */

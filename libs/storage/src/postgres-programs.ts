@@ -1,7 +1,5 @@
 /**
  * Finds the programs of a PostgreSQL server on this machine.
- *
- * Why: docs/adr/0064-demo-uses-installed-postgresql.md
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { delimiter, join } from 'node:path';

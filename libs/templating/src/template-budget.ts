@@ -8,8 +8,6 @@
  * The author also chooses the number of groups and rules. So a budget is small, and grows with the data that its
  * templates have to show. Honest templates that need more take it from a `TemplateReserve`, which many budgets share
  * and which fills up slowly. A thousand hostile groups can spend the reserve only once.
- *
- * Why: docs/adr/0111-templates-share-budgets.md
  */
 import { AppError } from '@tocsin/kernel';
 

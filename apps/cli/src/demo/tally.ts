@@ -5,8 +5,6 @@
  * shop knows what was broken and when. So each receiver's latest message about a problem is compared with the
  * truth. While they differ, a message is waiting. If they differ for longer than `DUE_MS`, it is lost, unless it
  * arrives after all; then it was late. A problem that ends sooner needs no message, as with `group_wait`.
- *
- * Why: docs/adr/0103-the-demo-counts-against-the-shop.md
  */
 
 export const DUE_MS = 60_000;

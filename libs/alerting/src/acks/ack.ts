@@ -3,8 +3,6 @@
  *
  * An acknowledgement says that somebody is working on certain alerts. It lists them one by one, with their start.
  * Matchers, as in a silence, would also cover alerts that the person has never seen.
- *
- * Why: docs/adr/0082-acknowledgements.md
  */
 import type { WallMs } from '@tocsin/kernel';
 import type { Alert, Fingerprint } from '@tocsin/model';

@@ -13,8 +13,6 @@
  *    an escalation, but never prevents it.
  *  - Only a log entry that is newer than the start of the episode counts as its escalation.
  *  - New alerts and repeats never postpone an escalation that an earlier alert is waiting for.
- *
- * Why: docs/adr/0083-escalation.md
  */
 import type { WallMs } from '@tocsin/kernel';
 import { msOf, type Alert, type ReceiverRef } from '@tocsin/model';

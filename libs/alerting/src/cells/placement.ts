@@ -5,7 +5,7 @@
  * carries out only the steps of its own cell. So a cell that is dead or cut off never gets a tenant, and no leader is
  * needed. If two replicas act on different readings, the database accepts one, and the other decides again.
  *
- * Why: docs/adr/0180-each-tenant-lives-in-one-cell.md
+ * Why: docs/design/tenants-and-cells.md
  */
 import type { WallMs } from '@tocsin/kernel';
 import type { Placement, Tenant } from '@tocsin/model';

@@ -12,8 +12,6 @@
  *
  * A sender can make up settings with the hash of another rule. So an alert with the annotation gets the route of its own
  * settings, and the ID of that route contains a second hash, which cannot be forged.
- *
- * Why: docs/adr/0158-alerts-carry-the-notification-settings-of-their-rule.md
  */
 import {
   notificationSettingsOf,

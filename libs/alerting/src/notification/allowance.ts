@@ -4,7 +4,7 @@
  * Limits how long a replica waits for the others once its turn has come: for catching up, for answers to its
  * claims, and for doing both again after a pause. Each of these waits can start again, so a replica that pauses
  * often would never send if each had its own limit. They share one allowance, whose end is the latest start of
- * the notification (docs/adr/0104-the-latest-start.md).
+ * the notification (docs/design/who-sends.md).
  *
  * One long pause must not use up everything, since a peer has probably sent during it. So the allowance has a
  * last part, which begins only when the replica runs again.

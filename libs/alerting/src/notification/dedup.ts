@@ -25,7 +25,7 @@
  * Unlike Alertmanager, R leaves out alerts that ended before E and that E does not list as firing
  * (`newlyResolved`). An earlier notification covered them, but a replica that reconnects receives them again.
  *
- * Why: docs/adr/0005-turn-barrier-decide-send.md
+ * Why: docs/design/who-sends.md
  */
 import type { WallMs } from '@tocsin/kernel';
 import { compareInstants, instantOf, type AlertHash, type NotificationReason } from '@tocsin/model';

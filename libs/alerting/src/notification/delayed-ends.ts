@@ -13,8 +13,6 @@
  * Invariants
  *  - The log lists an alert as firing only if no message has called it resolved since it was last called firing.
  *  - An integration that was not notified of an alert treats its end as it would without the delay.
- *
- * Why: docs/adr/0174-flap-damping.md
  */
 import type { WallMs } from '@tocsin/kernel';
 import type { AlertHash, Fingerprint } from '@tocsin/model';

@@ -2,8 +2,7 @@
  * @module alerting/notification/missed-alerts
  *
  * A notification shows the alerts as they are when it is sent. An alert that was due and ended while the
- * replicas were coordinating would therefore never be notified. This module finds such alerts
- * (docs/adr/0105-alerts-that-end-during-coordination.md).
+ * replicas were coordinating would therefore never be notified. This module finds such alerts.
  */
 import type { WallMs } from '@tocsin/kernel';
 import { compareInstants, isResolvedAt, msOf, zeroInstant, type Alert } from '@tocsin/model';

@@ -64,7 +64,7 @@ export interface EventOf {
    * flush.
    */
   'awaiting-destination': { readonly type: 'admitted' | 'digest-began' } | Refused;
-  /** One message replaces all notifications that had to wait, after an outage or in a storm (ADR 30, ADR 175). */
+  /** One message replaces all notifications that had to wait, after an outage or in a storm. */
   'in-digest': { readonly type: 'covered'; readonly at: MonoMs } | { readonly type: 'left-out' };
   /**
    * The service reads secret files and makes sure that no other replica is sending. `lost`: another one is, and

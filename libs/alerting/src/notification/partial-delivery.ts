@@ -12,8 +12,6 @@
  *
  * The list has several messages, because replicas that know different alerts take turns in retrying. With only one,
  * every attempt would look like a change.
- *
- * Why: docs/adr/0120-partial-deliveries.md
  */
 import type { WallMs } from '@tocsin/kernel';
 import type { AlertHash } from '@tocsin/model';

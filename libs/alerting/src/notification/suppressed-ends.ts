@@ -10,7 +10,7 @@
  * The log entry must still exist by then. It expires after two repeat intervals, so it is renewed while such an
  * alert fires. A renewed entry is only a nanosecond later, since nobody was notified again.
  *
- * Why: docs/adr/0074-ends-of-suppressed-alerts.md
+ * Why: docs/design/decisions/10-incidents-follow-their-alerts.md
  */
 import type { WallMs } from '@tocsin/kernel';
 import { addMs, compareInstants, instantOf, type AlertHash } from '@tocsin/model';

@@ -6,7 +6,7 @@
  * delay, but never the notification.
  *
  * Tocsin replicas also report what they are doing, which shortens or extends the wait
- * (docs/adr/0041-leases-in-heartbeats.md):
+ * (docs/design/who-sends.md):
  *
  *   all earlier replicas are unreachable or gave up in this flush    now
  *   another replica is sending                                       when it has finished, within limits

@@ -16,8 +16,6 @@
  *
  * - The entry of an open incident always lists an alert, so the incident is closed in the end.
  * - Removing an alert by mistake causes a duplicate, but never hides an alert that fires.
- *
- * Why: docs/adr/0117-episodes.md
  */
 import { addMs, type AlertHash, type Instant } from '@tocsin/model';
 import { isEndDue, type FlushAlert } from '../group.ts';

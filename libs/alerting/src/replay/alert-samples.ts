@@ -17,8 +17,6 @@
  *    backfilled, so its gaps are ends, too.
  *
  * Evenly spaced samples are kept as one run, so memory grows with the episodes and not with the samples.
- *
- * Why: docs/adr/0172-episodes-from-the-series-alerts.md
  */
 import { append, type WallMs } from '@tocsin/kernel';
 import type { Fingerprint, LabelSet } from '@tocsin/model';

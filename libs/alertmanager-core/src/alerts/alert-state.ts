@@ -1,4 +1,4 @@
-/** How an alert is saved in the store, and which changes must be saved (docs/design/README.md). */
+/** How an alert is saved in the store, and which changes must be saved (docs/design/storage.md). */
 import { CLOCK_TOLERANCE_MS } from '@tocsin/alerting';
 import { AppError, type StateRow, type WallMs } from '@tocsin/kernel';
 import {

@@ -4,8 +4,6 @@
  * A scheduler that cannot reach a data source keeps sending its alerts as firing, because it does not know better. If
  * another scheduler can evaluate the rule and has ended such an alert, these copies must not make it fire again. So
  * they are ignored, and the ended alert stays in memory for as long as they arrive.
- *
- * Why: docs/adr/0118-an-outage-lasts-until-the-source-answers.md
  */
 import { isEndedBySender } from '@tocsin/alerting';
 import type { WallMs } from '@tocsin/kernel';

@@ -3,8 +3,6 @@
  *
  * While this process does not run, requests wait in its sockets, and the HTTP API does not say when they were sent. A
  * tick that comes late shows such a pause, and so the age that a request may have.
- *
- * Why: docs/adr/0112-late-requests-and-lacking-peers.md
  */
 import { runInOrder, type Cancel, type Clock, type MonoMs, type Timers } from '@tocsin/kernel';
 import { every } from '../every.ts';

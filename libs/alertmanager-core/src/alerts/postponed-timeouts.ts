@@ -17,7 +17,7 @@
  *    the alert also learns for how long repeats may still be late, and postpones the timeout itself.
  *  - `check` is called before each decision, because a timer that is due runs before input is read.
  *
- * Why: docs/adr/0107-late-repeats-do-not-end-alerts.md
+ * Why: docs/design/time.md
  */
 import { isEndedBySender } from '@tocsin/alerting';
 import type { MonoMs, Seams, WallMs } from '@tocsin/kernel';

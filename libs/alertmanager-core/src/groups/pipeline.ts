@@ -142,7 +142,7 @@ export async function runPipeline(
 }
 
 /**
- * A decision to send cannot be interrupted (docs/adr/0005-turn-barrier-decide-send.md). So the costly results that it
+ * A decision to send cannot be interrupted (docs/design/who-sends.md). So the costly results that it
  * needs are calculated before: the hashes of new alerts, and which silences and inhibitions match them. They are cached.
  */
 async function prepareInSlices(

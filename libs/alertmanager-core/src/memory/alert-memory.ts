@@ -13,8 +13,6 @@
  *
  * Sizes are estimated from the texts of an alert. Measuring the heap would count garbage, would not say whose alerts
  * fill it, and would make replicas decide differently.
- *
- * Why: docs/adr/0108-limits-follow-the-memory.md
  */
 import type { WallMs } from '@tocsin/kernel';
 import type { Alert, LabelSet, Tenant } from '@tocsin/model';

@@ -28,7 +28,7 @@ const perFailure = integrationTypes.flatMap((integration) =>
   failureReasons.map((reason) => ({ integration, reason })),
 );
 
-/** The names are public, since dashboards and alerts of users depend on them. Renaming one needs an ADR. */
+/** The names are public, since dashboards and alerts of users depend on them. */
 export const alertmanagerMetrics = {
   alerts: {
     name: 'alertmanager_alerts',

@@ -1,7 +1,7 @@
 /**
  * @module alertmanager-core/notification/flush-trace
  *
- * Creates the spans of one flush (docs/adr/0098-one-trace-from-rule-to-webhook.md).
+ * Creates the spans of one flush.
  *
  * Most flushes notify nobody: nothing has changed, or another replica has sent the notification. A replica only
  * knows that after its turn. So the span of the flush is created with the first notification, and dated back.

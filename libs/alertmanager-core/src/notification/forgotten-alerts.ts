@@ -7,8 +7,6 @@
  * So each replica remembers which firing alerts vanished from the log with the entry of a peer. If it holds one of them
  * as resolved, it decides as if the entry still listed it as firing. This can only add notifications: an alert that
  * still fires counts as new. A replicated record keeps this knowledge for a replica that restarts before its next flush.
- *
- * Why: docs/adr/0112-late-requests-and-lacking-peers.md
  */
 import {
   isListed,

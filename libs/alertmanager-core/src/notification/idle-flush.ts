@@ -10,8 +10,6 @@
  *
  * Invariant: a skipped flush has the same events and metrics as a full one (`idle-flush.property.slow.test.ts`). Only a
  * tenant with many groups leaves out the events that repeat those of the flush before.
- *
- * Why: docs/adr/0129-replicas-do-less-when-they-send-nothing.md, docs/adr/0140-idle-flushes-leave-no-records.md
  */
 import {
   decide,

@@ -116,7 +116,7 @@ export async function notifyIntegration(
 type Permission =
   /**
    * It is first in turn. No other replica sends without its answer, so it need not ask
-   * (docs/adr/0073-a-paused-replica-must-ask-again.md).
+   * (docs/design/who-sends.md).
    */
   | 'first-in-turn'
   /** It took the lease before it had to wait, and no other replica had its turn since then. */

@@ -9,8 +9,6 @@
  * - The first alert is kept, because templates may choose the channel by `index .Alerts 0`.
  * - `max_alerts` works as in Alertmanager: the first alerts are kept, and the message describes only those. But if
  *   none of them fires, firing alerts are preferred.
- *
- * Why: docs/adr/0109-large-groups-and-the-order-of-work.md
  */
 import {
   isListed,

@@ -11,8 +11,6 @@
  *  - Collecting ends before the turn of a peer comes, and leaves half of the time of the flush for sending.
  *  - Collecting ends when one of the groups is due again, because a group has only one flush at a time.
  *  - Collecting ends at a reload or shutdown. A new flush would wait again, and lack the alerts that have ended.
- *
- * Why: docs/adr/0175-a-digest-during-storms.md
  */
 import { extensionMaxMs } from '@tocsin/alerting';
 import { backOffMs, delay, setNewest, type Cancel, type MonoMs } from '@tocsin/kernel';

@@ -4,8 +4,6 @@
  * Maps the IDs of replicas to the names that people read. Without `--cluster.peer-name`, a replica has a permanent UUID
  * in the store, and a new ULID in the cluster at each start. It publishes them with its host name in a replicated
  * record, which outlives it. IDs are replaced only when an answer leaves the cluster; replicas store and exchange IDs.
- *
- * Why: docs/adr/0135-people-read-host-names.md
  */
 import { REPLICA_ID, type ClusterPort } from '@tocsin/cluster';
 import type { Cancel, Seams } from '@tocsin/kernel';

@@ -10,8 +10,6 @@
  *  - A version never expires before the one it replaces, and a deletion is a version, too. Otherwise a replica that
  *    was unreachable could bring the old value back.
  *  - Kinds and values that only a newer release understands are stored and passed on unchanged.
- *
- * Why: docs/adr/0080-replicated-records.md
  */
 import { decodeRecordEntry, encodeRecordEntry, type ReplicatedRecord } from '@tocsin/alerting';
 import { recordsChannel, type ChannelEntry, type ClusterPort } from '@tocsin/cluster';

@@ -10,7 +10,7 @@
  *  - Without the database, nothing changes, except that a tenant that was about to move runs on where it was.
  *  - After a pause, nothing is sent or accepted until the table has been read, or a few seconds have passed.
  *
- * Why: docs/adr/0180-each-tenant-lives-in-one-cell.md
+ * Why: docs/design/tenants-and-cells.md
  */
 import {
   isLeaving,

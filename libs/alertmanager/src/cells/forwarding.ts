@@ -9,7 +9,7 @@
  *  - What was forwarded is never forwarded again.
  *  - Unknown tenants, and callers without a role in the tenant, are refused here, and cost the other cell nothing.
  *
- * Why: docs/adr/0185-senders-learn-the-cells.md
+ * Why: docs/design/tenants-and-cells.md
  */
 import {
   alertBatchCodec,

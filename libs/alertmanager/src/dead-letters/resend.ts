@@ -7,8 +7,6 @@
  *
  * They are shown as resolved, so that no incident is opened. The message has a group key of its own, so that it
  * neither closes the incident of a later episode nor edits its thread.
- *
- * Why: docs/adr/0121-a-resend-is-a-flush.md
  */
 import { isListed, leaseKey, replayKey, type IntegrationConfig } from '@tocsin/alerting';
 import {

@@ -3,7 +3,7 @@
  *
  * `GET /api/v2/tocsin/explain` explains why somebody was or was not notified of an alert. It repeats no
  * decision: the past comes from the events that were logged with each decision, the present from the
- * functions that the next flush will use (docs/adr/0019).
+ * functions that the next flush will use.
  */
 import { explainRoutes, turnDelayMs, type RouteExplanation, type Silence } from '@tocsin/alerting';
 import type { AlertmanagerParts, TenantAlertmanager } from '@tocsin/alertmanager-core';

@@ -6,8 +6,6 @@
  * Storing each event would cost more than making the decision. So alerts that are received, routed or suppressed
  * together share one record, to which each adds only its fingerprint. Decisions that repeat are counted (`repeats.ts`).
  * Labels are left out, because the alert or its episode has them, and so are events that follow from others.
- *
- * Why: docs/adr/0087-history-is-stored-as-lines.md
  */
 import { traceIdOf, type WallMs } from '@tocsin/kernel';
 import {

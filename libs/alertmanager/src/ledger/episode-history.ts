@@ -6,8 +6,6 @@
  *
  * All lines share one topic, and therefore its retention and its size limit. A search for episodes skips the
  * other lines because of the -1 in the place of the end.
- *
- * Why: docs/adr/0173-what-the-history-records-for-a-replay.md
  */
 import {
   episodeOf,

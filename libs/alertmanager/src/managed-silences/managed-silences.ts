@@ -9,7 +9,7 @@
  * addition, the first replica that sees an expiry records it, and every replica ends a silence that has such a record.
  * That also covers wrong clocks, and partitions that outlast the retention.
  *
- * Why: docs/adr/0081-managed-silences-are-ordinary-silences.md
+ * Why: docs/design/decisions/13-managed-silences-are-ordinary.md
  */
 import {
   effectiveBehaviour,

@@ -8,8 +8,6 @@
  * An alert can also change without being received: it times out, or a silence, an inhibiting alert or the configuration
  * changes. The view notices this when it is updated. Except for a time-out it then examines all alerts, but still
  * counts only those again that have changed.
- *
- * Why: docs/adr/0088-views-follow-the-alerts.md
  */
 import {
   addCount,

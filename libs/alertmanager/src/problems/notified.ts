@@ -3,8 +3,6 @@
  *
  * Says whether the alerts of a row have reached each integration that they are routed to. No alert speaks for another:
  * the verdict is `notified` only if the notification log lists every one of them.
- *
- * Why: docs/adr/0142-no-alert-speaks-for-a-problem.md
  */
 import {
   isListed,

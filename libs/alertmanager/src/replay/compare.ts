@@ -1,9 +1,8 @@
 /**
  * @module alertmanager/replay/compare
  *
- * Replays two configurations and compares, for each episode, which destinations were notified and when.
- *
- * Why: docs/adr/0171-replay-compares-destinations.md
+ * Replays two configurations and compares, for each episode, which destinations were notified and when. Names of
+ * receivers do not count, because a receiver can keep its name and get another key.
  */
 import {
   compareDestinations,

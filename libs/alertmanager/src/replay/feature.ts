@@ -4,8 +4,6 @@
  * Replays the history of a tenant for the console. This replica must go on notifying, so its main thread only reads the
  * history, in slices. Another thread parses the caller's text and replays, for one request at a time. A preview
  * needs neither the history nor that thread.
- *
- * Why: docs/adr/0177-the-console-replays-in-a-thread.md
  */
 import { plainMatcher, settingNumbersOf, type Recording } from '@tocsin/alerting';
 import {

@@ -12,7 +12,7 @@
  * - It runs in small passes that wait for more important work, and ends early at any of the limits below. The answer
  *   then says how far it got.
  *
- * Why: docs/adr/0170-replay-runs-the-real-alertmanager.md
+ * Why: docs/design/decisions/12-predictions-run-the-real-code.md
  */
 import { explainRoutes, Inhibitor, type RecordedSilence, type RouteNode } from '@tocsin/alerting';
 import {

@@ -9,7 +9,7 @@
  * - It gets all alerts, even if a report shows only some, because others inhibit them and share their groups.
  * - It invents no acknowledgements. A recorded one counts only if somebody had been notified by then in this replay.
  *
- * Why: docs/adr/0170-replay-runs-the-real-alertmanager.md
+ * Why: docs/design/decisions/12-predictions-run-the-real-code.md
  */
 import { ACK_DURATION_MAX_MS, type RecordedEpisode, type Recording } from '@tocsin/alerting';
 import {

@@ -4,8 +4,6 @@
  * A replay without differences only says that the recorded alerts did not meet a change. A pager that is muted on
  * weekends looks fine on a Monday. So the effective configurations are compared, too, and each change is unchecked
  * unless the report shows an effect of the kind that this change has, at the route where it applies.
- *
- * Why: docs/adr/0187-every-change-is-shown-or-unchecked.md
  */
 import type { InhibitRule, RouteNode } from '@tocsin/alerting';
 import { append } from '@tocsin/kernel';

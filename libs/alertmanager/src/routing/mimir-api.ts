@@ -6,8 +6,6 @@
  *
  * Mimir and Prometheus Alertmanager use the same paths for different things, and Grafana refuses a data source that
  * answers like both. So Mimir's complete layout is below `/mimir`, and the root has all of it that is unambiguous.
- *
- * Why: docs/adr/0094-mimirs-paths-have-a-prefix.md
  */
 import { withMasks, withoutMasks } from '@tocsin/alerting';
 import { checkApiLimits } from '@tocsin/alertmanager-core';

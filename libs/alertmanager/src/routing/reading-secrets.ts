@@ -2,7 +2,7 @@
  * Reading secrets is a right of its own. Callers without it get masks, and cannot send a secret, a file or a variable to
  * a new destination, where they could read it after all.
  *
- * Why: docs/adr/0093-routing-has-one-owner.md
+ * Why: docs/design/security.md
  */
 import {
   maskedSettings,

@@ -9,8 +9,6 @@
  * The integrations of the operator's file are exempt as long as their settings do not change. Each edit compares the
  * settings and stores the *places* of the exempt ones. A hash of the settings would change with a new default, and a
  * receiver would stop delivering.
- *
- * Why: docs/adr/0163-a-tenant-does-not-act-as-the-machine.md
  */
 import {
   entryOf,

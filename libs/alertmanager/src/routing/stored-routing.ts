@@ -13,7 +13,7 @@
  *  - A change is refused if another replica would not get it.
  *  - A change affects no other tenant, and makes no replica read the files of another tenant.
  *
- * Why: docs/adr/0093-routing-has-one-owner.md
+ * Why: docs/design/decisions/14-routing-has-one-owner.md
  */
 import {
   muteTimingsIn,

@@ -11,8 +11,6 @@
  *  - A replica that could not publish something publishes its whole state when the bus is back.
  *  - Each replica sends itself a message twice a second. While these echoes do not arrive, the silence of the
  *    others proves nothing.
- *
- * Why: docs/adr/0028-redis-or-nats-instead-of-gossip.md
  */
 import { AppError, delay, ignoreAppError, messageOf, orAppError, uuidV4 } from '@tocsin/kernel';
 import type { Cancel, MonoMs } from '@tocsin/kernel';

@@ -2,7 +2,7 @@
  * @module cluster/channel/claims
  *
  * The worker's side of claims: it asks the other replicas until they have answered, and decides when silence
- * counts as consent (docs/adr/0073-a-paused-replica-must-ask-again.md).
+ * counts as consent (docs/design/who-sends.md).
  *
  * Four rounds of silence, usually half a second, are consent, except from the replica that is `needed`: it may have paused while it
  * is sending. That one consents when it becomes absent, or when its heartbeats arrive although our questions

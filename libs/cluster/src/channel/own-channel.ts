@@ -2,7 +2,7 @@
  * @module cluster/channel/own-channel
  *
  * Messages that only Tocsin replicas exchange, in addition to the gossip that foreign peers take part in
- * (docs/design/README.md, "The cluster"): which members are Tocsin replicas, whether their main threads run, and entries
+ * (docs/design/who-sends.md): which members are Tocsin replicas, whether their main threads run, and entries
  * until the main thread of the other replica has merged them. Each member has a `PeerSender`, an `EntryDelivery` and a
  * `PeerPresence`; this file handles Hellos, heartbeats and clocks.
  *

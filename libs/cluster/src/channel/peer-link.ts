@@ -1,7 +1,7 @@
 /**
  * @module cluster/channel/peer-link
  *
- * The lasting connections to one other Tocsin replica (docs/adr/0106-flow-control-between-replicas.md).
+ * The lasting connections to one other Tocsin replica.
  *
  * Each replica dials one connection to the other and sends its batches on it. Urgent messages, such as claims,
  * receipts and large heartbeats, travel backwards on the connection that the other one has dialled.

@@ -6,8 +6,6 @@
  *
  * A restart or a reload looks like a fault for a moment. So such findings are checked again until they disappear or
  * the time is up, and only those that were there all the time count as problems.
- *
- * Why: docs/adr/0095-doctor-says-what-it-has-checked.md
  */
 import { AppError } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';

@@ -2,7 +2,7 @@
  * @module cluster/lease/leases
  *
  * What the Tocsin replicas of a cluster know about notifications that others are sending
- * (docs/adr/0041-leases-in-heartbeats.md). Foreign peers have no leases. Replicas after them wait for their
+ * (docs/design/who-sends.md). Foreign peers have no leases. Replicas after them wait for their
  * position times the peer timeout.
  */
 import type { Cancel, MonoMs } from '@tocsin/kernel';

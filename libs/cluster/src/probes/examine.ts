@@ -6,7 +6,7 @@
  * its cluster port, `tocsin doctor` opens its own. `checks.ts` interprets the results.
  *
  * A missing answer alone says nothing about the network, because either process may have been paused. So the
- * results distinguish these cases (docs/adr/0114-pauses-are-not-network-faults.md).
+ * results distinguish these cases.
  */
 import { AppError, ignoreAppError, messageOf, withTimeout, type Seams } from '@tocsin/kernel';
 import type { Cancel, HostPort, StreamLink } from '@tocsin/kernel';

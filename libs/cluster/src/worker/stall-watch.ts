@@ -2,7 +2,7 @@
  * @module cluster/worker/stall-watch
  *
  * Detects, on each tick of the worker, whether the worker or the main thread has stalled
- * (docs/adr/0041-leases-in-heartbeats.md). Pure.
+ * (docs/design/who-sends.md). Pure.
  *
  * After the whole process was paused (a suspended virtual machine, or SIGSTOP), the worker may run first and
  * see an old timestamp of the main thread. The silence of the main thread is therefore counted from when the

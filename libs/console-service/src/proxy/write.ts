@@ -10,8 +10,6 @@
  * Silences and acknowledgements travel through the cluster, and the alertmanager reports which peers have merged
  * them. Rules and routing travel through the store of edits, and each replica is asked to read it at once. A
  * replica that is only late catches up by itself. One that cannot load the change does not, so the write then fails.
- *
- * Why: docs/adr/0084-writes-through-the-console-service.md
  */
 import {
   messageOf,

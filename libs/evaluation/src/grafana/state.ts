@@ -15,7 +15,7 @@
  *  - Only alerts that fired are resolved, and with the same labels.
  *  - Each message about a firing alert is valid long enough for two further ones to get lost.
  *
- * Why: docs/adr/0156-grafana-as-it-is-today.md
+ * Why: docs/design/rules.md
  */
 import type { WallMs } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';

@@ -3,8 +3,6 @@
  *
  * Writes audit records to the log and, if there is one, to a store. Nobody waits for the store, because people must be
  * able to silence alerts while the database is unreachable. The exception is `recordFirst`, for changes that can wait.
- *
- * Why: docs/adr/0079-audit-records-never-delay-alerts.md
  */
 import { findEntries, isWantedEntry, trimHourly } from '../append-only-store.ts';
 import type { AppendOnlyStore, EntryQuery } from '../append-only-store.ts';

@@ -8,7 +8,7 @@
  * callers who are limited by labels unless the route declares a `scope`. A forgotten declaration therefore locks
  * somebody out, but reveals nothing.
  *
- * Why: docs/adr/0078-roles-and-label-scopes.md
+ * Why: docs/design/security.md
  */
 import { AppError, messageOf } from '../errors.ts';
 import type { AuditedChange, HttpHandler, HttpRequest, HttpResponse } from '../http.ts';

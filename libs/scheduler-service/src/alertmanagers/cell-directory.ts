@@ -4,7 +4,7 @@
  * Decides which alertmanagers get the alerts of a tenant. A scheduler is given the alertmanagers of all cells, and asks
  * each of them regularly for its cell and for the table. It needs no setting and no database for that.
  *
- * Why: docs/adr/0185-senders-learn-the-cells.md
+ * Why: docs/design/tenants-and-cells.md
  */
 import { messageOf, type Cancel, type Logger, type Timers } from '@tocsin/kernel';
 import { newestTable, replicasOfTenant, type SenderTable, type Tenant } from '@tocsin/model';

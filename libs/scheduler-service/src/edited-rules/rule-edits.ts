@@ -4,7 +4,7 @@
  * Calculates the changes that a request makes to the current rules. The functions are pure: if another write
  * came first, they are simply called again.
  *
- * Why: docs/adr/0047-edited-rules-have-one-revision.md
+ * Why: docs/design/storage.md
  */
 import { encodeGrafanaRule } from '@tocsin/evaluation';
 import type { GrafanaGroup, GrafanaRule } from '@tocsin/evaluation';

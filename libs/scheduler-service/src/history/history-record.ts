@@ -1,8 +1,6 @@
 /**
  * Decides which state changes are recorded, and in which format, both like Grafana (conformance/spec/rules.md 6.1,
  * 6.2).
- *
- * Why: docs/adr/0055-state-history.md
  */
 import type { HistoryEntry, WallMs } from '@tocsin/kernel';
 import type { LabelSet } from '@tocsin/model';

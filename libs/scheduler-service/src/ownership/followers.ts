@@ -7,7 +7,7 @@
  *
  * Invariant: the report of a group is never sent before the instances that its evaluation changed.
  *
- * Why: docs/adr/0054-schedulers-follow-each-other.md
+ * Why: docs/design/rules.md
  */
 import { bidi } from '@tocsin/kernel';
 import type { RpcHandler, RpcStream, Timers } from '@tocsin/kernel';

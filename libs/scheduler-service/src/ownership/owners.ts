@@ -8,8 +8,6 @@
  * a group may thus be evaluated too often, but never too rarely: those with the highest weights of all are
  * also among the highest in every part that contains them. And when a scheduler appears or disappears, only
  * the groups that it gets or had move.
- *
- * Why: docs/adr/0053-groups-are-shared-by-rendezvous.md
  */
 import { AppError } from '@tocsin/kernel';
 import type { MonoMs } from '@tocsin/kernel';

@@ -1,8 +1,6 @@
 /**
  * Shows groups from files and from Grafana's APIs in the ruler API of Mimir, where they cannot be changed. Grafana
  * compares that API with `/prometheus/api/v1/rules`, and shows a rule that is missing in it as being deleted.
- *
- * Why: docs/adr/0159-tools-that-sync-rules-see-only-their-own.md
  */
 import type { GrafanaRule, Rule } from '@tocsin/evaluation';
 import type { LabelSet } from '@tocsin/model';

@@ -4,7 +4,7 @@
  * Runs evaluations one after the other, at the slots of a schedule. No slot is evaluated twice. Slots that
  * pass during a slow evaluation are skipped and counted.
  *
- * Why: docs/adr/0044-order-of-rule-evaluation.md
+ * Why: docs/design/rules.md
  */
 import type { Cancel, Clock, Timers, WallMs } from '@tocsin/kernel';
 import { nextSlot, slotAt } from '@tocsin/evaluation';

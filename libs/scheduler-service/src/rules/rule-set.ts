@@ -3,7 +3,7 @@
  *
  * The complete set of rules: the groups in Prometheus rule files and Grafana provisioning files, with their
  * data sources. Each file is loaded independently. If one is invalid, its last valid version stays in use,
- * and changes in the others still apply (docs/adr/0046-a-broken-file-keeps-its-last-good-rules.md).
+ * and changes in the others still apply.
  */
 import { decodeRuleFile, EXPRESSION_SOURCE, fieldAt, orgIdOf } from '@tocsin/evaluation';
 import type { DecodedRuleFile, GrafanaGroup, GrafanaRule, RuleGroup } from '@tocsin/evaluation';

@@ -6,8 +6,6 @@
  *
  * A missing chart is an ordinary answer with a reason. After an error status, the console service would let each of
  * the other schedulers run the same query.
- *
- * Why: docs/adr/0145-the-chart-of-an-alert.md
  */
 import type { AlertChart, getAlertChart, Input, RuleChart } from '@tocsin/api';
 import { exceededLimit, splitThreshold } from '@tocsin/evaluation';

@@ -3,8 +3,6 @@
  *
  * The API behind the console's pages for rules. Unlike the APIs of Grafana and Mimir, it treats rules of both kinds
  * alike, one at a time.
- *
- * Why: docs/adr/0085-rules-in-the-console.md
  */
 import {
   getAlertChart,

@@ -7,8 +7,6 @@
  *
  * Settings of the server decide whether a backslash escapes a quotation mark. A statement is therefore read in each
  * possible way, and must pass in all of them.
- *
- * Why: docs/adr/0164-data-sources-only-read.md
  */
 import { AppError, type SqlServer } from '@tocsin/kernel';
 

@@ -1,7 +1,5 @@
 /**
  * Encodes samples for remote write 1.0 of Prometheus: a `prometheus.WriteRequest` in snappy's block format.
- *
- * Why: docs/adr/0043-recorded-samples-by-remote-write.md
  */
 import type { WallMs } from '@tocsin/kernel';
 import type { LabelSet } from '@tocsin/model';

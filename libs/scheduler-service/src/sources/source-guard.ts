@@ -12,7 +12,7 @@
  * An outage has no time limit while the data source does not answer. A probe that is forbidden or too slow would
  * therefore hold alerts forever, so it is ignored if the queries of the rules are answered (`onQuery`).
  *
- * Why: docs/adr/0050-source-outages-are-measured.md, docs/adr/0118-an-outage-lasts-until-the-source-answers.md
+ * Why: docs/design/rules.md
  */
 import { isHeldAt, readsSeries, unwatched, watchSource } from '@tocsin/evaluation';
 import type { OutageChange, SourceOutage, SourceSize, SourceWatch } from '@tocsin/evaluation';

@@ -1,7 +1,7 @@
 /**
  * The interface for types of data sources: their settings, and how to open one.
  *
- * Why: docs/adr/0049-data-sources-as-tables.md
+ * Why: docs/design/rules.md
  */
 import type { OutboundSql } from '@tocsin/kernel';
 import type { DataSource } from './data-source.ts';

@@ -4,8 +4,6 @@
  * Serves many tenants in one process. Each tenant is a complete scheduler, so nothing in a scheduler can mix up the
  * rules, data sources, state or history of two. This file starts and stops them, and passes each request to one. The
  * other files of this folder divide what they have to share: connections, stores and metrics.
- *
- * Why: docs/adr/0167-a-scheduler-for-each-tenant.md
  */
 import { getSchedulerStatus, type ShownScheduler } from '@tocsin/api';
 import { AppError, combinedEdits, guarded, hasEverywhere, messageOf } from '@tocsin/kernel';

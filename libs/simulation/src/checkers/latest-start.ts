@@ -1,5 +1,5 @@
 /**
- * C13: coordination may delay a notification, but never prevent it (docs/adr/0104-the-latest-start.md). If a
+ * C13: coordination may delay a notification, but never prevent it (docs/design/who-sends.md). If a
  * replica flushes a firing alert that people do not know of, a notification about its group arrives by the
  * latest start of that replica. This also holds if the alert ends in the meantime.
  *

@@ -15,7 +15,7 @@
  *
  * It must not import code of the product, because it would then share the product's mistakes.
  *
- * Why: docs/adr/0116-a-model-of-the-person.md
+ * Why: docs/design/testing.md
  */
 import type { Violation } from '../checkers/checker.ts';
 import {

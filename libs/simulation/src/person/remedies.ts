@@ -8,7 +8,7 @@
  *
  * A message is no measure if it is ahead of its regular time, which is that of a third world without escalations and
  * faults. This has two causes. The flush of an escalation also sends new alerts, and damping saves or moves escalations
- * on purpose (docs/adr/0174-flap-damping.md). And a restart can shift the timer of a group in either world.
+ * on purpose. And a restart can shift the timer of a group in either world.
  *
  * A message is also early if a later replica has sent it although the first one was running. That replica has a timer of
  * its own, or has seen the alert begin while it waited for its turn. Both depend on which flushes had an end to send.

@@ -11,7 +11,7 @@
  *
  * The grants come from the security file of this service. Only if it has none, those that the console sent are used.
  *
- * Why: docs/adr/0078-roles-and-label-scopes.md
+ * Why: docs/design/security.md
  */
 import { randomUUID } from 'node:crypto';
 import { isIP } from 'node:net';

@@ -7,8 +7,6 @@
  * The lists spread in two ways. A process with a database reads the records of sign-outs from the audit trail. The
  * console service has no database, and exchanges its list with all its backends. Both happen only while sessions are in
  * use. Neither may lock people out: if the news is late, a request goes on with the list that the process has.
- *
- * Why: docs/adr/0166-signing-out-ends-the-session.md
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {

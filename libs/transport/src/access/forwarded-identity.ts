@@ -7,8 +7,6 @@
  * program. Its first word says what happens if the backend cannot check the signature. After `anonymous` the caller
  * just counts as anonymous, so a cluster without a login needs neither equal secrets nor equal clocks. After `signed`
  * the request is refused, because the backend would otherwise lose the caller's name and limits.
- *
- * Why: docs/adr/0165-a-signed-identity-is-valid-for-one-request.md
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { AppError, isSignedIn, unnamed, type HttpRequest, type Identity, type WallMs } from '@tocsin/kernel';

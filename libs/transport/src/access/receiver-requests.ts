@@ -8,8 +8,6 @@
  * So each request of a receiver has one more header, which lists the names of all others. A server that sees it
  * grants nothing for the source address, and believes no listed header to come from the sign-in proxy. If the request
  * has really passed that proxy, the headers that the proxy has added are not listed, and still count.
- *
- * Why: docs/adr/0163-a-tenant-does-not-act-as-the-machine.md
  */
 import { AppError, type HttpRequest, type OutboundHttp } from '@tocsin/kernel';
 

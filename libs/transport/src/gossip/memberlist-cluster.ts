@@ -2,7 +2,7 @@
  * @module transport/gossip/memberlist-cluster
  *
  * Connects a process to its cluster, by gossip or through Redis or NATS. The sockets and the protocol run in
- * a worker thread, and the main thread has a client for it (docs/design/README.md).
+ * a worker thread, and the main thread has a client for it (docs/design/who-sends.md).
  */
 import { MessageChannel, Worker, receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
 import { clusterClient, type ClusterPort, type FromWorker, type MainPort } from '@tocsin/cluster';

@@ -1,8 +1,7 @@
 /**
  * TCP connections for gossip packets, one to each member, opened when there is something to send. As with
- * UDP, packets are lost when they cannot be sent or too many are waiting.
- *
- * Why: docs/adr/0025-packets-over-connections.md
+ * UDP, packets are lost when they cannot be sent or too many are waiting. They serve gossip with TLS, and networks that
+ * block UDP.
  */
 import type { Socket } from 'node:net';
 import { parseHostPort } from '@tocsin/cluster';

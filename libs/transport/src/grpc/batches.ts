@@ -4,8 +4,6 @@
  * Sends many small messages of a stream as one gRPC message, because each gRPC message costs more CPU than
  * most of its content. Such methods have the field `batched` (see `RpcMethod` in the kernel).
  * Everything that is sent in one turn of the event loop becomes one batch.
- *
- * Why: docs/adr/0058-notifications-travel-in-batches.md
  */
 import {
   bidi,

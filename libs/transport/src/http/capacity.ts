@@ -4,8 +4,6 @@
  * What the requests to one server may hold at once. Each limit is shared among callers (`Shares` in the kernel), and
  * there are separate limits for separate purposes. So nothing that people or strangers do takes capacity from alerts,
  * from health checks or from `/metrics`, even where nobody signs in and all requests come from one address.
- *
- * Why: docs/adr/0110-callers-share-the-server.md
  */
 import { BODY_BYTES, Shares } from '@tocsin/kernel';
 import { descriptorsMax, memoryBytesMax } from '../process-limits.ts';

@@ -8,8 +8,6 @@
  *
  * HTTP/2 is negotiated by ALPN. There are limits for the number of simultaneous streams, the memory of a
  * session, and the rate at which a client may reset streams (against "rapid reset" attacks).
- *
- * Why: docs/adr/0012-tls-servers-that-never-listen.md
  */
 import { createServer as createHttp2Server, type ServerHttp2Session } from 'node:http2';
 import type { Socket } from 'node:net';

@@ -7,8 +7,6 @@
  *
  * Clients that are too slow to send their request or to read the response are disconnected. When the server
  * stops, running requests may finish, and each connection is closed after its current response.
- *
- * Why: docs/adr/0007-no-http-framework.md
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';

@@ -6,8 +6,6 @@
  *
  * The content type is ignored, because not every handler looks at it. The count does not validate either: up to the
  * first error it sees what `JSON.parse` sees, and there `JSON.parse` stops.
- *
- * Why: docs/adr/0110-callers-share-the-server.md
  */
 
 const MIB = 1024 * 1024;

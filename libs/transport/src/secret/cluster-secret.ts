@@ -1,7 +1,7 @@
 /**
  * `--cluster.secret-file`: reads the secret that all services share, and derives keys from it.
  *
- * Why: docs/adr/0067-cluster-secret.md
+ * Why: docs/design/security.md
  */
 import { hkdfSync, randomBytes } from 'node:crypto';
 import { AppError, type Logger } from '@tocsin/kernel';

@@ -2,7 +2,7 @@
  * @module transport/tls/options
  *
  * The TLS options of outbound connections. They make Node.js reach the servers that Go reaches, and refuse the
- * certificates that Go refuses (docs/adr/0122-connections-behave-like-go.md).
+ * certificates that Go refuses (docs/design/decisions/24-connections-behave-like-go.md).
  */
 import { constants, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';

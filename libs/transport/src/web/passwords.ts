@@ -13,8 +13,6 @@
  *  - Every password that has not yet been accepted from its address counts as a guess. Beyond the rate of guesses,
  *    even a right one is refused, because the answer would show that it is right.
  *  - A pause follows each wrong password, so that guessing takes at most half of the CPU time of one core.
- *
- * Why: docs/adr/0011-password-checks-in-a-thread.md
  */
 import { createHmac, randomBytes } from 'node:crypto';
 import { Worker } from 'node:worker_threads';

@@ -4,8 +4,6 @@
  * Says what wakes people, and what would help. All messages come from a replay, because most sources have none, and
  * because a remedy must be compared with figures that were found in the same way. Heuristics only choose which
  * remedies are tried. What is reported about one is the comparison that `tocsin replay` would print for it.
- *
- * Why: docs/adr/0176-a-remedy-is-a-replayed-child-route.md
  */
 import { alertNameOf, isNoProblem, type Recording } from '@tocsin/alerting';
 import { AppError } from '@tocsin/kernel';

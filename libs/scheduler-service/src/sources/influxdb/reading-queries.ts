@@ -6,8 +6,6 @@
  * A keyword is harmless inside a text, a comment or a regular expression. But only a full parser knows whether a
  * slash divides or begins a regular expression, and a wrong guess would hide the rest of the query. So all possible
  * readings are followed at once, and a word counts if it is code in any of them.
- *
- * Why: docs/adr/0164-data-sources-only-read.md
  */
 import { notReading } from '../reading-sql.ts';
 
