@@ -112,7 +112,7 @@ it.skipIf(!hasPostgres())(
       startReceivers(stage, 'receivers'),
       startBrokenSource(stage),
     ]);
-    // Test messages and replays have to work with receivers that are found in DNS, too.
+    // Test messages and resends have to work with receivers that are found in DNS, too.
     const plans = await planCluster(
       ['tocsin', 'tocsin'],
       [
@@ -207,7 +207,7 @@ it.skipIf(!hasPostgres())(
     await sink.setBehaviour({ fail: 403 });
     await postAlerts(replicas, [firing('Refused')]);
     expect(await doctor.finds('notifications-failing', 'dead-letters')).toMatch(
-      /sink\/webhook\[0\] fails: .*403.*receivers test.*deadletter replay/s,
+      /sink\/webhook\[0\] fails: .*403.*receivers test.*deadletter resend/s,
     );
     await postAlerts(replicas, [resolved('Refused')]);
     await until('the groups have ended', async () => {
@@ -219,7 +219,7 @@ it.skipIf(!hasPostgres())(
     await tocsin('receivers', 'test', 'sink');
     await doctor.finds('dead-letters');
     for (const { id } of JSON.parse(await tocsin('deadletter', 'list', '-ojson')) as { id: string }[])
-      await tocsin('deadletter', 'replay', id);
+      await tocsin('deadletter', 'resend', id);
     await untilResolved(sink, ['Refused']);
     await doctor.says('healthy');
   },

@@ -142,7 +142,7 @@ const ofAlertmanager: readonly Sample[] = [
     route: `POST ${OWN}/acks`,
     body: { filter: ['team="db"'], q: 'db', receiver: '.*', createdBy: 'ann', note: 'Mine', duration: '1h' },
   },
-  { route: `POST ${OWN}/deadletters/replay`, body: { id: 'unknown' }, status: 404 },
+  { route: `POST ${OWN}/deadletters/resend`, body: { id: 'unknown' }, status: 404 },
   {
     route: `POST ${OWN}/replay`,
     body: { change: { kind: 'routes', name: '', text: 'route: {receiver: sink}' }, ...period },

@@ -171,7 +171,7 @@ const own = {
     type: 'bool',
     flag: 'web.enable-admin-api',
     default: false,
-    doc: 'Allow callers without a login to send test messages, replay dead letters, edit contact points, read the secrets in the database, render templates and check configurations over a network. Without this flag they need a login (--web.config.file), or the server must listen on loopback addresses only. The API of Prometheus Alertmanager is not affected.',
+    doc: 'Allow callers without a login to send test messages, resend dead letters, edit contact points, read the secrets in the database, render templates and check configurations over a network. Without this flag they need a login (--web.config.file), or the server must listen on loopback addresses only. The API of Prometheus Alertmanager is not affected.',
   },
   allowedHosts: {
     type: 'list',

@@ -58,7 +58,7 @@ const table: Readonly<Record<string, () => Promise<Command>>> = {
   'ack withdraw': async () => (await import('./commands/ack.ts')).ackWithdraw,
   'deadletter list': async () => (await import('./commands/deadletter.ts')).deadLetterList,
   'deadletter show': async () => (await import('./commands/deadletter.ts')).deadLetterShow,
-  'deadletter replay': async () => (await import('./commands/deadletter.ts')).deadLetterReplay,
+  'deadletter resend': async () => (await import('./commands/deadletter.ts')).deadLetterResend,
   'deadletter drop': async () => (await import('./commands/deadletter.ts')).deadLetterDrop,
   'tenant move': async () => (await import('./commands/tenant-move.ts')).tenantMove,
   'secret create': async () => (await import('./commands/secret.ts')).secretCreate,

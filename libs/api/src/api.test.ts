@@ -2,7 +2,7 @@ import * as v from 'valibot';
 import { expect, it } from 'vitest';
 import { callEndpoint, checkedAnswer, pathOf, queryOf } from './client.ts';
 import { deleteAck, getAcks, postAck } from './endpoints/acks.ts';
-import { replayDeadLetter } from './endpoints/dead-letters.ts';
+import { resendDeadLetter } from './endpoints/dead-letters.ts';
 import { getProblems } from './endpoints/problems.ts';
 import { readFields, readInput } from './input.ts';
 import { described, longText } from './schemas.ts';
@@ -75,8 +75,8 @@ it.each([
 
 it('accepts a word in an answer that only a newer release knows', () => {
   const answer = { status: 'postponed', statusCode: 0, error: '' };
-  expect(checkedAnswer(replayDeadLetter, answer)).toBe(answer);
-  expect(() => checkedAnswer(replayDeadLetter, { ...answer, status: 5 })).toThrow(
+  expect(checkedAnswer(resendDeadLetter, answer)).toBe(answer);
+  expect(() => checkedAnswer(resendDeadLetter, { ...answer, status: 5 })).toThrow(
     'status: expected a string',
   );
 });

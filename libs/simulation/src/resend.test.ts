@@ -46,7 +46,7 @@ class Outage {
     const statuses: unknown[] = [];
     for (const { id } of await this.letters()) {
       const requests = replicas.map((at) =>
-        cluster.at(at).post(`${API}/deadletters/replay?replicas=all`, { id }),
+        cluster.at(at).post(`${API}/deadletters/resend?replicas=all`, { id }),
       );
       for (const request of requests)
         statuses.push(((await cluster.answer(request)) as { status?: string }).status);
@@ -57,7 +57,7 @@ class Outage {
   get messages(): readonly string[] {
     return this.cluster.universe.sink.arrivals
       .map(({ firing, groupKey, resolved }) => {
-        const group = groupKey.startsWith('replay:') ? 'replay' : /"(.)"/.exec(groupKey)?.[1];
+        const group = groupKey.startsWith('resend:') ? 'resend' : /"(.)"/.exec(groupKey)?.[1];
         return `${group}: ${firing.length} firing, ${resolved.length} resolved`;
       })
       .toSorted();
@@ -93,7 +93,7 @@ describe('resending all dead letters', () => {
         const messages = [
           'A: 2 firing, 0 resolved',
           'B: 2 firing, 0 resolved',
-          'replay: 0 firing, 2 resolved',
+          'resend: 0 firing, 2 resolved',
         ];
         expect(outage.messages).toEqual(messages);
         expect(await outage.letters()).toEqual([]);
@@ -102,7 +102,7 @@ describe('resending all dead letters', () => {
       }),
   );
 
-  it('lets neither a replay nor its log entry touch a later episode', () =>
+  it('lets neither a resend nor its log entry touch a later episode', () =>
     during(false, true, async (outage) => {
       await outage.post(['A1']);
       await outage.post(['A1'], 'resolved');
@@ -116,7 +116,7 @@ describe('resending all dead letters', () => {
         'A: 0 firing, 2 resolved',
         'A: 1 firing, 0 resolved',
         'A: 2 firing, 0 resolved',
-        'replay: 0 firing, 1 resolved',
+        'resend: 0 firing, 1 resolved',
       ]);
     }));
 });

@@ -70,7 +70,7 @@ it('lists more dead letters of peers than fit into a message, and resends one ex
     expect(letters).toHaveLength(20);
     const resend = (index: number): Promise<unknown> =>
       cluster.answer(
-        cluster.at(index).post(`${API}/deadletters/replay?replicas=all`, { id: letters[0]?.id }),
+        cluster.at(index).post(`${API}/deadletters/resend?replicas=all`, { id: letters[0]?.id }),
       );
     expect(await resend(2)).toMatchObject({ status: 'delivered' });
     expect(await resend(1)).toMatchObject({ detail: expect.stringContaining('there is no dead letter') });

@@ -57,11 +57,11 @@ describe('tocsin deadletter', () => {
     ]);
   });
 
-  it('replays at one replica and deletes at the others', async () => {
+  it('resends at one replica and deletes at the others', async () => {
     const asked: string[] = [];
-    const { code, printed } = await ran(['deadletter', 'replay', ...urls, '1a'], world(asked));
+    const { code, printed } = await ran(['deadletter', 'resend', ...urls, '1a'], world(asked));
     expect({ code, printed }).toEqual({ code: 0, printed: ['delivered'] });
-    expect(asked).toEqual(['a POST tocsin/deadletters/replay?replicas=all', 'b DELETE']);
+    expect(asked).toEqual(['a POST tocsin/deadletters/resend?replicas=all', 'b DELETE']);
   });
 
   it('deletes at all replicas, and fails if none has it', async () => {

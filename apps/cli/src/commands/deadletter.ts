@@ -1,5 +1,5 @@
 /** `tocsin deadletter`: notifications that could not be delivered. */
-import { deleteDeadLetter, getDeadLetters, replayDeadLetter, type DeadLetterSummary } from '@tocsin/api';
+import { deleteDeadLetter, getDeadLetters, resendDeadLetter, type DeadLetterSummary } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import { ifNotFound, isNotFound, type AlertmanagerClient } from '../alertmanager-client.ts';
 import { call } from '../call-endpoint.ts';
@@ -94,11 +94,11 @@ export const deadLetterShow: Command = {
   },
 };
 
-export const deadLetterReplay: Command = {
+export const deadLetterResend: Command = {
   words: 'ID',
   summary: 'notifies the receiver of a dead letter of what it has missed, with its current configuration',
   details: [
-    'Alerts that still fire are sent in their newest state. Those that have ended are sent as resolved, marked as a replay.',
+    'Alerts that still fire are sent in their newest state. Those that have ended are sent as resolved, marked as resent.',
     ...details,
   ],
   flags,
@@ -106,7 +106,7 @@ export const deadLetterReplay: Command = {
     const id = idOf(args);
     const clients = clientsOf(args, deps);
     const { client, answer: outcome } = await firstThatHas(clients, (each) =>
-      call(each, replayDeadLetter, { replicas, body: { id } }),
+      call(each, resendDeadLetter, { replicas, body: { id } }),
     );
     if (outputOf(args) === 'json') printJson(deps, outcome);
     if (outcome.status === 'failed') throw new CommandFailure(`not delivered: ${outcome.error}`);

@@ -155,7 +155,7 @@ function messageOf(request: HttpRequest, isRefused: boolean): Message | undefine
 }
 
 function kindOf({ notification_reason: reason, groupKey }: Payload): Message['kind'] {
-  if (reason === 'replay' || groupKey.startsWith('test/')) return 'by hand';
+  if (reason === 'resend' || groupKey.startsWith('test/')) return 'by hand';
   if (reason === 'escalation') return 'escalation';
   return reason === 'repeat interval elapsed' || reason === 'mute interval ended' ? 'repeat' : '';
 }

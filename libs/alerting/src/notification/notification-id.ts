@@ -49,8 +49,8 @@ export function leaseKey(tenant: Tenant, groupKey: string, receiver: ReceiverRef
 }
 const scratch = new Uint8Array(4096);
 
-/** The group key of the message that replays a dead letter whose alerts have ended. */
-export const replayKey = (letterId: string): string => `replay:${letterId}`;
+/** The group key of the message that resends a dead letter whose alerts have ended. */
+export const resendKey = (letterId: string): string => `resend:${letterId}`;
 
 // Each field has its length in front. Otherwise moving a character from one field to the next would keep the ID.
 function lengthPrefixed(fields: readonly string[]): Uint8Array {

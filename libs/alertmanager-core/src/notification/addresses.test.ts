@@ -184,7 +184,7 @@ it('notifies every channel with --notifications.once if equal settings lead to d
   expect(await Promise.all(channels)).toEqual(['#team', '#lead']);
 });
 
-it('replays a part of a dead letter to the channel of the whole message', async () => {
+it('resends a part of a dead letter to the channel of the whole message', async () => {
   const alertmanager = await started(slack(BY_TEAM), { group_by: ['alertname'], group_interval: '1m' });
   const { only } = alertmanager;
   await post(alertmanager, ['db'], 1);
@@ -197,7 +197,7 @@ it('replays a part of a dead letter to the channel of the whole message', async 
   await alertmanager.run(5 * MINUTE);
   only.answer = () => ({});
   const [letter] = (await alertmanager.request('GET', '/api/v2/tocsin/deadletters')).body as { id: string }[];
-  await alertmanager.request('POST', '/api/v2/tocsin/deadletters/replay', { id: letter?.id });
+  await alertmanager.request('POST', '/api/v2/tocsin/deadletters/resend', { id: letter?.id });
   const sent = only.requests.map(async ({ request }) => [
     teamsIn(request),
     await channelOf(BY_TEAM, request),

@@ -131,6 +131,6 @@ it('keeps the counts in a dead letter and when it is resent', async () => {
   expect(body).toMatchObject([{ alerts: COUNT }]);
   alertmanager.only.answer = () => ({});
   const [letter] = body as readonly { readonly id: string }[];
-  await alertmanager.request('POST', '/api/v2/tocsin/deadletters/replay', { id: letter?.id });
+  await alertmanager.request('POST', '/api/v2/tocsin/deadletters/resend', { id: letter?.id });
   expect(lastRequest(alertmanager)).toMatchObject({ omitted: { firing: COUNT - MESSAGE_LIMIT.alerts } });
 });

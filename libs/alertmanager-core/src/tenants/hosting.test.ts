@@ -241,7 +241,7 @@ describe.each([
     await expectHeld(replica, confirm, 10);
   });
 
-  it('for the replay of a dead letter', async () => {
+  it('for the resend of a dead letter', async () => {
     const replica = await started();
     const { alertmanager } = replica;
     alertmanager.only.answer = () => ({ status: 'failed' });
@@ -253,7 +253,7 @@ describe.each([
     const confirm = replica.hosting.doubt();
     void alertmanager.service.http({
       method: 'POST',
-      path: '/api/v2/tocsin/deadletters/replay',
+      path: '/api/v2/tocsin/deadletters/resend',
       query: [],
       headers: { 'content-type': 'application/json' },
       body: Uint8Array.from(JSON.stringify({ id: letter?.id }), (char) => char.charCodeAt(0)),

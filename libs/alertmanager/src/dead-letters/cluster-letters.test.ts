@@ -57,20 +57,20 @@ it('keeps dead letters with alerts of other teams from a limited caller, on ever
   expect(headers['Tocsin-Missing-Replicas']).toBe('third');
 
   const all = (await own.request('GET', `${PATH}?replicas=all`)).body as readonly DeadLetterSummary[];
-  const replays = all
+  const resends = all
     .filter(({ alerts }) => alerts === 2)
-    .map(({ id }) => ask('POST', `${PATH}/replay`, JSON.stringify({ id })));
+    .map(({ id }) => ask('POST', `${PATH}/resend`, JSON.stringify({ id })));
   const unknown = { status: 404, body: expect.stringContaining('"missingReplicas":["third"]') as string };
-  expect(await Promise.all(replays)).toMatchObject([unknown, unknown]);
+  expect(await Promise.all(resends)).toMatchObject([unknown, unknown]);
 });
 
-it('sends a dead letter once if two people replay it at the same time, and again after a failure', async () => {
+it('sends a dead letter once if two people resend it at the same time, and again after a failure', async () => {
   const alertmanager = await refusing('Down');
   const [letter] = (await alertmanager.request('GET', PATH)).body as readonly DeadLetterSummary[];
-  const replay = async (): Promise<HttpResponse> =>
+  const resend = async (): Promise<HttpResponse> =>
     alertmanager.service.http({
       method: 'POST',
-      path: `${PATH}/replay`,
+      path: `${PATH}/resend`,
       query: [],
       headers: { 'content-type': 'application/json' },
       body: encodeUtf8(JSON.stringify({ id: letter?.id })),
@@ -78,7 +78,7 @@ it('sends a dead letter once if two people replay it at the same time, and again
   for (const status of ['failed', 'delivered'] as const) {
     const before = alertmanager.only.requests.length;
     alertmanager.only.answer = () => ({ status });
-    const answers = await alertmanager.settled(Promise.all([replay(), replay()]));
+    const answers = await alertmanager.settled(Promise.all([resend(), resend()]));
     expect(answers.map(({ body }): unknown => JSON.parse(body as string))).toMatchObject([
       { status },
       { status },

@@ -8,7 +8,7 @@ import type {
   deleteDeadLetter,
   getDeadLetters,
   Output,
-  replayDeadLetter,
+  resendDeadLetter,
   ResendOutcome,
 } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
@@ -59,25 +59,25 @@ function reportMissing({ missing }: ClusterLetters, { headers }: Pick<Call<never
   if (missing.size > 0) headers['Tocsin-Missing-Replicas'] = [...missing].map(encodeURIComponent).join(',');
 }
 
-type Replay = Promise<ResendOutcome>;
+type Resend = Promise<ResendOutcome>;
 
-/** The replays that are under way on this replica, by the ID of their letter. */
-const runningReplays = new WeakMap<TenantAlertmanager, Map<string, Replay>>();
+/** The resends that are under way on this replica, by the ID of their letter. */
+const runningResends = new WeakMap<TenantAlertmanager, Map<string, Resend>>();
 
-function sharedReplay(tenant: TenantAlertmanager, { id }: Letter, start: () => Replay): Replay {
-  const running = runningReplays.get(tenant) ?? new Map<string, Replay>();
-  const replay = running.get(id) ?? start().finally(() => running.delete(id));
-  runningReplays.set(tenant, running.set(id, replay));
-  return replay;
+function sharedResend(tenant: TenantAlertmanager, { id }: Letter, start: () => Resend): Resend {
+  const running = runningResends.get(tenant) ?? new Map<string, Resend>();
+  const shared = running.get(id) ?? start().finally(() => running.delete(id));
+  runningResends.set(tenant, running.set(id, shared));
+  return shared;
 }
 
 /**
  * Resends a dead letter with the receiver's current settings, and deletes all its versions unless that fails. A caller
  * who asks for the same letter meanwhile gets the same result, and causes no second message.
  */
-export async function replayLetter(
+export async function resendLetter(
   deps: HttpApiDeps,
-  call: Call<typeof replayDeadLetter>,
+  call: Call<typeof resendDeadLetter>,
 ): Promise<ResendOutcome> {
   const { input, request, tenant } = call;
   const letters = new ClusterLetters(deps, call);
@@ -93,7 +93,7 @@ export async function replayLetter(
     );
   }
   const { combined, versions } = withOtherVersions(letter, await letters.list('', letter.groupKey));
-  const outcome = await sharedReplay(tenant, combined, () => resend(tenant, combined, configured));
+  const outcome = await sharedResend(tenant, combined, () => resend(tenant, combined, configured));
   const failure = outcome.status === 'failed' ? 'not delivered' : undefined;
   request.audit?.({ object: letter.id, before: summary(letter), after: outcome, failure });
   if (outcome.status !== 'failed') await Promise.all(versions.map((each) => letters.drop(each)));

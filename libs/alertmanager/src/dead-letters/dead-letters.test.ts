@@ -142,27 +142,27 @@ describe('a dead letter', () => {
   });
 
   const resend = async (alertmanager: TestAlertmanager, id: string): Promise<unknown> =>
-    (await alertmanager.request('POST', '/api/v2/tocsin/deadletters/replay', { id })).body;
+    (await alertmanager.request('POST', '/api/v2/tocsin/deadletters/resend', { id })).body;
   const ledgerOf = async (alertmanager: TestAlertmanager): Promise<unknown> =>
     (await alertmanager.request('GET', '/api/v2/tocsin/notifications?outcome=delivered')).body;
 
-  it('is sent as a marked replay with its own group key if its alerts have ended, and is in the ledger', async () => {
+  it('is sent as a marked message with its own group key if its alerts have ended, and is in the ledger', async () => {
     const { alertmanager, id } = await dead();
     await alertmanager.run(MINUTE);
     alertmanager.only.answer = () => ({});
     expect(await resend(alertmanager, id)).toEqual({ status: 'delivered', statusCode: 200, error: '' });
-    expect(alertmanager.notified.at(-1)).toMatchObject({ reason: 'replay', firing: [], resolved: ['a'] });
+    expect(alertmanager.notified.at(-1)).toMatchObject({ reason: 'resend', firing: [], resolved: ['a'] });
     expect(alertmanager.only.requests.at(-1)?.request).toMatchObject({
-      groupKey: `replay:${id}`,
-      notice: expect.stringContaining('This is a replay') as string,
+      groupKey: `resend:${id}`,
+      notice: expect.stringContaining('This message is resent') as string,
     });
     expect(await ledgerOf(alertmanager)).toMatchObject({
-      notifications: [{ reason: 'replay', resolved: 1 }],
+      notifications: [{ reason: 'resend', resolved: 1 }],
     });
     expect(await letters(alertmanager)).toEqual([]);
   });
 
-  it('is replayed again if a later episode becomes a letter with the same ID', async () => {
+  it('is resent again if a later episode becomes a letter with the same ID', async () => {
     const { alertmanager, id } = await dead();
     for (let episode = 0; episode < 2; episode++) {
       await alertmanager.run(3 * MINUTE);
@@ -201,23 +201,23 @@ describe('a dead letter', () => {
     expect([alertmanager.notified.length, await letters(alertmanager)]).toEqual([before, []]);
   });
 
-  it('is kept if the replay fails, and can be deleted', async () => {
+  it('is kept if the resend fails, and can be deleted', async () => {
     const { alertmanager, id } = await dead();
-    const replayed = await alertmanager.request('POST', '/api/v2/tocsin/deadletters/replay', { id });
-    expect(replayed.body).toMatchObject({ status: 'failed', error: 'no such channel' });
+    const resent = await alertmanager.request('POST', '/api/v2/tocsin/deadletters/resend', { id });
+    expect(resent.body).toMatchObject({ status: 'failed', error: 'no such channel' });
     expect(await letters(alertmanager)).toHaveLength(1);
     expect((await alertmanager.request('DELETE', `/api/v2/tocsin/deadletters?id=${id}`)).status).toBe(200);
     expect(await letters(alertmanager)).toEqual([]);
     expect((await alertmanager.request('DELETE', `/api/v2/tocsin/deadletters?id=${id}`)).status).toBe(404);
   });
 
-  it('has a failed replay in the audit trail as failed', async () => {
+  it('has a failed resend in the audit trail as failed', async () => {
     const { alertmanager, id } = await dead();
     const [ask, admin] = [callersOf(alertmanager), annWith(grantOf('admin'))];
-    await ask(admin, 'POST /api/v2/tocsin/deadletters/replay', { id });
+    await ask(admin, 'POST /api/v2/tocsin/deadletters/resend', { id });
     await alertmanager.run(MINUTE);
     alertmanager.only.answer = () => ({});
-    await ask(admin, 'POST /api/v2/tocsin/deadletters/replay', { id });
+    await ask(admin, 'POST /api/v2/tocsin/deadletters/resend', { id });
     expect(JSON.parse((await ask(admin, 'GET /api/v2/tocsin/audit')).text)).toMatchObject({
       records: [
         { object: id, result: 'done' },

@@ -1,7 +1,7 @@
 /** Keeps notifications that could not be delivered, so that people can see them and send them again. */
-import { deleteDeadLetter, getDeadLetters, replayDeadLetter } from '@tocsin/api';
+import { deleteDeadLetter, getDeadLetters, resendDeadLetter } from '@tocsin/api';
 import { handle } from '../http/handle.ts';
-import { deleteLetter, listLetters, replayLetter } from './dead-letters-api.ts';
+import { deleteLetter, listLetters, resendLetter } from './dead-letters-api.ts';
 import type { Feature } from '../feature.ts';
 import { bound } from '../http/peers.ts';
 import { dropLetter, searchLetters } from './cluster-letters.ts';
@@ -33,7 +33,7 @@ export const deadLetters: Feature = {
   routes: (deps) => [
     handle(getDeadLetters, (call) => listLetters(deps, call)),
     handle(deleteDeadLetter, (call) => deleteLetter(deps, call)),
-    handle(replayDeadLetter, (call) => replayLetter(deps, call)),
+    handle(resendDeadLetter, (call) => resendLetter(deps, call)),
   ],
   peerMethods: (deps) => [bound(searchLetters, deps), bound(dropLetter, deps)],
 };

@@ -8,7 +8,7 @@
  * They are shown as resolved, so that no incident is opened. The message has a group key of its own, so that it
  * neither closes the incident of a later episode nor edits its thread.
  */
-import { isListed, leaseKey, replayKey, type IntegrationConfig } from '@tocsin/alerting';
+import { isListed, leaseKey, resendKey, type IntegrationConfig } from '@tocsin/alerting';
 import {
   commonOf,
   labelSetOf,
@@ -49,9 +49,9 @@ export async function resend(
   const outcomes = flushed.filter((outcome) => outcome !== undefined);
   const missed = outcomes.every(isDelivered) ? missedAlerts(tenant, letter) : [];
   try {
-    const replayed =
-      missed.length === 0 ? undefined : await running.sendOnce(replayOf(letter, integration, missed));
-    if (replayed !== undefined) outcomes.push(replayed);
+    const resent =
+      missed.length === 0 ? undefined : await running.sendOnce(resendOf(letter, integration, missed));
+    if (resent !== undefined) outcomes.push(resent);
   } catch (cause) {
     if (!(cause instanceof AppError)) throw cause;
     return failed(cause.message);
@@ -99,7 +99,7 @@ function missedAlerts(
   });
 }
 
-function replayOf(
+function resendOf(
   letter: Letter,
   integration: IntegrationConfig,
   alerts: readonly NotifiedAlert[],
@@ -107,7 +107,7 @@ function replayOf(
   const { alertsLeftOut, id, lastAt, payload, receiver, since } = letter;
   const more = alertsLeftOut === 0 ? '' : ` ${alertsLeftOut} more alerts were in it.`;
   return {
-    groupKey: replayKey(id),
+    groupKey: resendKey(id),
     receiver,
     integration,
     groupLabels: payload.groupLabels,
@@ -115,8 +115,8 @@ function replayOf(
     alerts,
     // Templates choose the channel by what the alerts have in common, and a part of them may have more in common.
     omitted: { ...(payload.omitted ?? commonOf(payload.alerts)), firing: 0, resolved: 0 },
-    reason: 'replay',
-    notice: `This is a replay: the message could not be delivered at ${iso(since)}, and these alerts have ended.${more}`,
+    reason: 'resend',
+    notice: `This message is resent: it could not be delivered at ${iso(since)}, and these alerts have ended.${more}`,
     since,
     lastAt,
     keptMs: LETTER_KEPT_MS,

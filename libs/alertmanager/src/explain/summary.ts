@@ -1,5 +1,5 @@
 /** Writes the short answer. The first sentence answers the question, the last says what happens next. */
-import { replayKey, type Silence } from '@tocsin/alerting';
+import { resendKey, type Silence } from '@tocsin/alerting';
 import { isHeldInOutage, iso, isResolvedAt, isSameReceiver, msOf, type ReceiverRef } from '@tocsin/model';
 import { suppressionAt } from '../common/suppression.ts';
 import { duration, list } from '../common/words.ts';
@@ -233,15 +233,15 @@ function undeliveredWords({ at, history: { events }, receiver, tenant }: Explain
   return [...lastOfEach].map(([name, { at: diedAt, decision }]) => {
     const head = `The notification to ${name} became`;
     const isSame = (other: ReceiverRef): boolean => isSameReceiver(other, decision.receiver);
-    // Any replica may have sent a replay, and all of them have its log entry.
-    const replayedAt = letters
+    // Any replica may have sent a resend, and all of them have its log entry.
+    const resentAt = letters
       .flatMap(
-        (each) => tenant.log.nflog.get(replayKey(each.decision.notificationId), decision.receiver) ?? [],
+        (each) => tenant.log.nflog.get(resendKey(each.decision.notificationId), decision.receiver) ?? [],
       )
       .map((entry) => msOf(entry.at))
       .find((time) => time >= Math.floor(diedAt) && time <= Math.ceil(at));
-    if (replayedAt !== undefined)
-      return `${head} a dead letter, and was resent at ${iso(replayedAt)} with its alerts as resolved.`;
+    if (resentAt !== undefined)
+      return `${head} a dead letter, and was resent at ${iso(resentAt)} with its alerts as resolved.`;
     const later = events.find(
       (event) =>
         (isEvent(event, 'delivered') || isEvent(event, 'notified-elsewhere')) &&

@@ -9,7 +9,7 @@ beforeAll(() => alertmanager.start());
 
 it.each([
   ['POST acks', { note: 5 }, { field: 'note', value: '5', expected: 'a string' }],
-  ['POST deadletters/replay', {}, { field: 'id', expected: 'a string' }],
+  ['POST deadletters/resend', {}, { field: 'id', expected: 'a string' }],
   ['POST templates/render', { template: [] }, { field: 'template', value: '[]', expected: 'a string' }],
   ['POST receivers/test', [], { field: 'body', value: '[]', expected: 'an object' }],
   ['POST noise', undefined, { field: 'body', expected: 'JSON' }],

@@ -108,7 +108,7 @@ describe('a test of a receiver', () => {
   it.each([
     PATH,
     '/api/alertmanager/grafana/config/api/v1/receivers/test',
-    '/api/v2/tocsin/deadletters/replay',
+    '/api/v2/tocsin/deadletters/resend',
   ])('is not sent for a page of another site: POST %s', async (path) => {
     const alertmanager = await started(true);
     const headers = { 'content-type': 'application/json', host: 'am:9093', origin: 'http://elsewhere' };

@@ -69,16 +69,16 @@ export const deleteDeadLetter = {
   errors: { 404: UNKNOWN },
 } satisfies Endpoint;
 
-export const replayDeadLetter = {
-  id: 'replayDeadLetter',
+export const resendDeadLetter = {
+  id: 'resendDeadLetter',
   method: 'POST',
-  path: 'deadletters/replay',
+  path: 'deadletters/resend',
   right: 'respond',
   scope: 'checked',
-  action: 'deadletter.replay',
+  action: 'deadletter.resend',
   summary: 'Notifies the receiver of a dead letter, as it is configured now, of what it has missed',
   description:
-    'Alerts that still fire are sent in their newest state, and those that have ended as a marked replay. Unless that fails, the dead letter and its other versions are deleted.',
+    'Alerts that still fire are sent in their newest state, and those that have ended as a marked message. Unless that fails, the dead letter and its other versions are deleted.',
   parameters: v.object({ replicas }),
   body: v.object({ id }),
   output: v.object({
@@ -88,7 +88,7 @@ export const replayDeadLetter = {
   }),
   errors: { 404: UNKNOWN },
 } satisfies Endpoint;
-export type ResendOutcome = TypeOf<typeof replayDeadLetter.output>;
+export type ResendOutcome = TypeOf<typeof resendDeadLetter.output>;
 
 const pairs = v.array(v.object({ name: text, value: text }));
 

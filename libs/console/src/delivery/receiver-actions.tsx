@@ -1,5 +1,5 @@
 /** What people can do about a failing receiver, in Delivery and in a story. */
-import { getDeadLetters, replayDeadLetter, testReceivers, type DeadLetterSummary } from '@tocsin/api';
+import { getDeadLetters, resendDeadLetter, testReceivers, type DeadLetterSummary } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
 import { ConfirmButton } from '../shared/dialog.tsx';
@@ -21,7 +21,7 @@ export function useDeadLetters(): {
 /** Resolves with false if nothing had to be sent. */
 async function resend(id: string): Promise<boolean> {
   try {
-    const { error, status } = await call(replayDeadLetter, { replicas: 'all', body: { id } });
+    const { error, status } = await call(resendDeadLetter, { replicas: 'all', body: { id } });
     if (status === 'failed') throw new Error(error);
     return status === 'delivered';
   } catch (error) {
@@ -60,7 +60,7 @@ export function ResendButton({
       onConfirm={action.mutate}
     >
       Alerts that still fire are sent once, as they are now. Alerts that have ended are sent as resolved, in a
-      message that says it is a replay and opens no incident.
+      message that says it is resent and opens no incident.
     </ConfirmButton>
   );
 }

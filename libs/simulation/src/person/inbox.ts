@@ -65,7 +65,7 @@ function readWebhook({ alerts, groupLabels, notice = '' }: Webhook): Said {
     firing: names('firing'),
     resolved: names('resolved'),
     isEscalation: notice.includes('nobody acknowledged'),
-    isReplay: notice.includes('replay'),
+    isReplay: notice.includes('is resent'),
     content: JSON.stringify(alerts.map(({ labels, startsAt, status }) => [labels, startsAt, status])),
   };
 }

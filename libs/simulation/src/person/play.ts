@@ -187,7 +187,7 @@ class People {
     const letters = JSON.parse(list.body) as readonly { readonly id: string; readonly status: string }[];
     trace.add('', `STORY resend of ${letters.length} dead letters`);
     for (const { id, status } of letters)
-      if (status !== 'waiting') await replica?.post('/api/v2/tocsin/deadletters/replay?replicas=all', { id });
+      if (status !== 'waiting') await replica?.post('/api/v2/tocsin/deadletters/resend?replicas=all', { id });
   }
 
   #anyReplica(): AlertmanagerProcess | undefined {

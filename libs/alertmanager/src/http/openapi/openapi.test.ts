@@ -132,9 +132,9 @@ async function requestDeadLetters(): Promise<void> {
   }
   await ask('GET', path);
   await ask('DELETE', 'tocsin/deadletters');
-  const replay = 'tocsin/deadletters/replay?replicas=all';
-  for (const body of ['{', '{}', '{"id":"x"}', JSON.stringify({ id })]) await ask('POST', replay, { body });
-  await ask('POST', replay, { body: 'x', headers: { 'content-type': 'text/plain' } });
+  const resend = 'tocsin/deadletters/resend?replicas=all';
+  for (const body of ['{', '{}', '{"id":"x"}', JSON.stringify({ id })]) await ask('POST', resend, { body });
+  await ask('POST', resend, { body: 'x', headers: { 'content-type': 'text/plain' } });
   alertmanager.only.answer = () => ({ status: 'failed', reason: 'clientError', error: 'no' });
   await alertmanager.post({ labels: { alertname: '3', a: '3' } });
   await alertmanager.run(5 * MINUTE);
