@@ -30,7 +30,7 @@ const histories = fc.array(
 
 type History = readonly { readonly after: number; readonly holding: readonly ActiveAlert[] | undefined }[];
 
-function replay(
+function evaluateHistory(
   timing: RuleTiming,
   history: History,
   visit: (sent: readonly Instance[], now: number) => void,
@@ -64,7 +64,7 @@ describe('the state machine of a Prometheus rule', () => {
     fc.assert(
       fc.property(timings, histories, (timing, history) => {
         const fired = new Set<string>();
-        replay(timing, history, (sent) => {
+        evaluateHistory(timing, history, (sent) => {
           for (const { labels, state } of sent) {
             expect(state.kind).not.toBe('pending');
             if (state.kind === 'resolved') expect(fired).toContain(labels.fingerprint);
@@ -79,7 +79,7 @@ describe('the state machine of a Prometheus rule', () => {
     fc.assert(
       fc.property(timings, histories, (timing, history) => {
         const last = new Map<string, { readonly at: number; readonly what: string }>();
-        replay(timing, history, (sent, now) => {
+        evaluateHistory(timing, history, (sent, now) => {
           for (const instance of sent) {
             const { state } = instance;
             const what =
@@ -133,8 +133,8 @@ describe('the state machine of a Prometheus rule', () => {
       ]);
     fc.assert(
       fc.property(timings, histories, (timing, history) => {
-        const straight = replay(timing, history, () => undefined);
-        const restarted = replay(timing, history, () => undefined, stored);
+        const straight = evaluateHistory(timing, history, () => undefined);
+        const restarted = evaluateHistory(timing, history, () => undefined, stored);
         expect(statesOf(restarted)).toEqual(statesOf(straight));
       }),
     );

@@ -1,7 +1,7 @@
 /**
  * @module kernel/random
  *
- * Random numbers that can be replayed. They come from `sfc32` (Chris Doty-Humphrey's small fast counting
+ * Random numbers that can be reproduced. They come from `sfc32` (Chris Doty-Humphrey's small fast counting
  * generator, 128 bits of state), the only source of randomness in the simulator. Do not use this for secrets.
  */
 import { assert } from './errors.ts';

@@ -6,7 +6,7 @@ import type { Clock, Random } from '@tocsin/kernel';
 /** Random bytes are fetched in blocks, because a system call for each number would be slow. */
 const poolBytes = 4_096;
 
-/** A cryptographically strong source. Its numbers cannot be replayed, so `fork` returns the same source. */
+/** A cryptographically strong source. Its numbers cannot be reproduced, so `fork` returns the same source. */
 export function systemRandom(): Random {
   const pool = Buffer.alloc(poolBytes);
   let at = poolBytes;

@@ -1,5 +1,5 @@
 /**
- * Recorded time lines of the real Alertmanager, replayed on virtual time. Order, reason, status and
+ * Recorded time lines of the real Alertmanager, run again on virtual time. Order, reason, status and
  * alerts must be equal; times within the noise of the recording, those of retries apart, which are
  * random there and here.
  */
@@ -42,7 +42,7 @@ interface Recording {
 const NOISE_MS = 700;
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-async function replay(
+async function runScenario(
   config: string,
   { name, operations, notifications }: Scenario,
   forMs: number,
@@ -135,7 +135,7 @@ export const set: ConformanceSet = {
     const notCovered: CaseNote[] = [];
     for (const scenario of recording.scenarios) {
       const forMs = recording.observed_ms[scenario.name] ?? recording.observed_ms['default'] ?? 0;
-      const heard = await replay(recording.config, scenario, forMs);
+      const heard = await runScenario(recording.config, scenario, forMs);
       const why = difference(heard, scenario.notifications);
       const late = timeDifference(heard, scenario.notifications);
       if (why !== undefined) failed.push({ case: scenario.name, why });

@@ -19,7 +19,7 @@ import { dateOf, printable } from '../output/table.ts';
 import {
   loadRuleFiles,
   missingMetricWarnings,
-  replayDeps,
+  dryRunDeps,
   ruleFileDeps,
   sourceAt,
 } from '../rules/rule-source.ts';
@@ -52,7 +52,7 @@ export const rulesBacktest: Command = {
     if (problems.length > 0) throw new CommandFailure(problems.join('\n'));
     const results: BacktestedRule[] = [];
     for (const group of groups)
-      results.push(...(await backtest(group, { from: to - span, to }, replayDeps(deps))));
+      results.push(...(await backtest(group, { from: to - span, to }, dryRunDeps(deps))));
     const wanted = results.filter(({ name }) => args.text('rule') === '' || name === args.text('rule'));
     if (wanted.length === 0)
       throw new CommandFailure(

@@ -15,7 +15,7 @@ import {
 import type { Arguments } from '../arguments.ts';
 import { CommandFailure, outputOf, printJson, type Command, type CommandDeps } from '../command.ts';
 import { printable } from '../output/table.ts';
-import { loadRuleFiles, replayDeps, ruleFileDeps, sourceAt } from '../rules/rule-source.ts';
+import { loadRuleFiles, dryRunDeps, ruleFileDeps, sourceAt } from '../rules/rule-source.ts';
 
 interface NamedResult extends TestResult {
   readonly name: string;
@@ -159,7 +159,7 @@ async function runOne(
   deps: CommandDeps,
 ): Promise<Omit<NamedResult, 'name'>> {
   const result = await runRuleTest(test, file, groups, {
-    ...replayDeps(deps),
+    ...dryRunDeps(deps),
     source,
     notify: async (of, sent, end) => {
       if (file.alertmanagerConfig === '')

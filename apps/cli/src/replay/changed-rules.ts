@@ -13,7 +13,7 @@ import {
 } from '@tocsin/scheduler-service';
 import { isRecord, parsePrometheusDurationMs } from '@tocsin/settings';
 import { CommandFailure, failWith, type CommandDeps } from '../command.ts';
-import { loadRuleFiles, missingMetricWarnings, replayDeps, ruleFileDeps } from '../rules/rule-source.ts';
+import { loadRuleFiles, missingMetricWarnings, dryRunDeps, ruleFileDeps } from '../rules/rule-source.ts';
 import type { PrometheusApi } from './prometheus-api.ts';
 import { listed } from './report-text.ts';
 
@@ -70,7 +70,7 @@ export async function withChangedRules(
     // An alert that fires at the beginning was pending before it.
     const from = begin - Math.max(...loaded.group.rules.map((rule) => ('forMs' in rule ? rule.forMs : 0)));
     results.push(
-      ...(await backtest(loaded, { from, to: recording.to }, replayDeps(deps)).catch(failWith('--rules: '))),
+      ...(await backtest(loaded, { from, to: recording.to }, dryRunDeps(deps)).catch(failWith('--rules: '))),
     );
   }
   const backtested = results

@@ -11,7 +11,7 @@ import {
   type LoadedFile,
   type LoadedGroup,
   type LoadedSource,
-  type ReplayDeps,
+  type DryRunDeps,
 } from '@tocsin/scheduler-service';
 import type { CommandDeps } from '../command.ts';
 
@@ -21,7 +21,7 @@ export const ruleFileDeps = ({ sources }: CommandDeps): FileDeps => ({
   variables: sources.variables,
 });
 
-export const replayDeps = ({ sources }: CommandDeps): ReplayDeps => ({
+export const dryRunDeps = ({ sources }: CommandDeps): DryRunDeps => ({
   timers: sources.timers,
   random: seededRandom('rules'),
   settings: schedulerDefaults,

@@ -41,7 +41,7 @@ const histories = fc.array(
 );
 type History = typeof histories extends fc.Arbitrary<infer T> ? T : never;
 
-function replay(
+function evaluateHistory(
   timing: GrafanaTiming,
   history: History,
   visit: (sent: readonly GrafanaAlert[], now: number) => void,
@@ -78,7 +78,7 @@ describe('the state machine of a Grafana rule', () => {
     fc.assert(
       fc.property(timings, histories, (timing, history) => {
         const fired = new Set<string>();
-        replay(timing, history, (sent) => {
+        evaluateHistory(timing, history, (sent) => {
           for (const { isResolved, labels } of sent) {
             if (isResolved) expect(fired).toContain(labels.fingerprint);
             else fired.add(labels.fingerprint);
@@ -92,7 +92,7 @@ describe('the state machine of a Grafana rule', () => {
     fc.assert(
       fc.property(timings, histories, (timing, history) => {
         const open = new Map<string, string>();
-        replay(timing, history, (sent) => {
+        evaluateHistory(timing, history, (sent) => {
           for (const { instance, isResolved, labels } of sent) {
             const { fingerprint } = instance.labels;
             if (isResolved) {
@@ -112,7 +112,7 @@ describe('the state machine of a Grafana rule', () => {
       fc.property(timings, histories, (timing, history) => {
         const last = new Map<string, { readonly at: number; readonly what: string }>();
         const validityMs = 4 * Math.max(timing.intervalMs, timing.resendDelayMs);
-        replay(timing, history, (sent, now) => {
+        evaluateHistory(timing, history, (sent, now) => {
           for (const { endsAt, isResolved, labels, startsAt } of sent) {
             const before = last.get(labels.fingerprint);
             const what = isResolved ? `resolved ${endsAt}` : 'open';
@@ -133,7 +133,7 @@ describe('the state machine of a Grafana rule', () => {
       fc.property(timings, histories, (timing, history) => {
         const messages = (between?: (instances: GrafanaInstances) => GrafanaInstances): readonly string[] => {
           const texts: string[] = [];
-          replay(
+          evaluateHistory(
             timing,
             history,
             (sent, now) => {

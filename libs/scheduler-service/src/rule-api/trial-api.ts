@@ -13,7 +13,7 @@ import type { DocNode } from '@tocsin/settings';
 import { requireTestableSources } from '../access/testable-sources.ts';
 import { checkRuleLimits } from '../edited-rules/rule-limits.ts';
 import type { OutgoingAlert } from '../outgoing-alert.ts';
-import { Replay } from '../replay/replay.ts';
+import { DryRun } from '../dry-run/dry-run.ts';
 import { queriedSources } from '../rules/rule-set.ts';
 import type { LoadedGroup } from '../rules/rule-set.ts';
 import { trialSourceOf } from '../sources/trial-source.ts';
@@ -56,9 +56,9 @@ export const trialRoutes: readonly ApiRoute[] = [
 async function trial(call: ApiCall, loaded: LoadedGroup, deps: RuleApiDeps): Promise<Answer> {
   requireTestableSources(loaded, call.request, deps.settings.tenant);
   const attempts = { ...deps.settings.attempts, max: 1 };
-  const replay = new Replay([isolated(loaded, deps)], { ...deps, settings: { ...deps.settings, attempts } });
-  await replay.evaluate(deps.clock.wall());
-  const alerts = replay.sent.flatMap((sent) => sent.alerts);
+  const dryRun = new DryRun([isolated(loaded, deps)], { ...deps, settings: { ...deps.settings, attempts } });
+  await dryRun.evaluate(deps.clock.wall());
+  const alerts = dryRun.sent.flatMap((sent) => sent.alerts);
   let length = 0;
   for (const { wire } of alerts) {
     for (const { name, value } of [...wire.labels, ...wire.annotations]) length += name.length + value.length;

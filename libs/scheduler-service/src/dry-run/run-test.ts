@@ -10,8 +10,8 @@ import type { ShownAlert } from '../rules/rule-runner.ts';
 import type { DataSource, QueryOptions } from '../sources/data-source.ts';
 import { evaluateTest } from './test-evaluation.ts';
 import { isFiring } from './backtest.ts';
-import { Replay } from './replay.ts';
-import type { ReplayDeps, ReplayedRule } from './replay.ts';
+import { DryRun } from './dry-run.ts';
+import type { DryRunDeps, DryRunRule } from './dry-run.ts';
 import type { TestSource } from './test-source.ts';
 import type {
   AlertTest,
@@ -47,7 +47,7 @@ export interface Message {
   readonly resolved: readonly LabelSet[];
 }
 
-export interface TestDeps extends ReplayDeps {
+export interface TestDeps extends DryRunDeps {
   /** The data source of the rules. */
   readonly source: TestSource;
   /**
@@ -69,7 +69,7 @@ export async function runRuleTest(
   deps: TestDeps,
 ): Promise<TestResult> {
   const settings = { ...deps.settings, externalLabels: test.externalLabels, externalUrl: test.externalUrl };
-  const replay = new Replay(inOrder(groups, file.groupOrder), { ...deps, settings, isRecording: true });
+  const dryRun = new DryRun(inOrder(groups, file.groupOrder), { ...deps, settings, isRecording: true });
   const stepMs = file.evaluationIntervalMs;
   const end = Math.max(
     test.start,
@@ -81,7 +81,7 @@ export async function runRuleTest(
   const firing = new Map<AlertTest, ShownAlert[]>(test.alerts.map((each) => [each, []]));
   const options = { timeoutMs: deps.settings.queryTimeoutMs, traceparent: '' };
   deps.source.reset(test.series);
-  const skipped = await evaluateTest(replay.rules, { times, stepMs }, deps.source, options, (rule, at) => {
+  const skipped = await evaluateTest(dryRun.rules, { times, stepMs }, deps.source, options, (rule, at) => {
     for (const [each, found] of firing) {
       if (isMeant(each, rule) && slotOf(each) === at)
         found.push(...[...rule.alerts()].filter(({ state }) => isFiring(state)));
@@ -93,7 +93,7 @@ export async function runRuleTest(
   const results: (Difference | undefined)[] = [];
   for (const [each, found] of firing) {
     const what = `alert ${each.alertname} at ${span(each.at, test)}`;
-    const rules = replay.rules.filter((rule) => isMeant(each, rule));
+    const rules = dryRun.rules.filter((rule) => isMeant(each, rule));
     const [dialect] = rules.flatMap((rule) => skipped.get(rule) ?? []);
     if (dialect !== undefined) unchecked.push(`${what}: its rule is ${inOtherLanguage(dialect)}`);
     // An alert that does not exist never fires, so the expectation would hold whatever the rules do.
@@ -117,7 +117,7 @@ export async function runRuleTest(
     else unchecked.push(`${each.expr} at ${span(each.at, test)}: this is ${inOtherLanguage(dialect)}`);
   }
   if (test.notifications.length > 0) {
-    const sent = replay.sent.toSorted((a, b) => a.at - b.at);
+    const sent = dryRun.sent.toSorted((a, b) => a.at - b.at);
     const messages = await deps.notify(test, sent, end);
     let after = -Infinity;
     for (const each of test.notifications) {
@@ -134,7 +134,7 @@ export async function runRuleTest(
   };
 }
 
-const isMeant = ({ alertname, group }: AlertTest, { loaded, name }: ReplayedRule): boolean =>
+const isMeant = ({ alertname, group }: AlertTest, { loaded, name }: DryRunRule): boolean =>
   name === alertname && (group === '' || group === loaded.group.name);
 
 const inOtherLanguage = ({ name }: QueryDialect): string => `${name}, which Prometheus cannot evaluate`;

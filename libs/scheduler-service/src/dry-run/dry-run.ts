@@ -1,5 +1,5 @@
 /**
- * @module scheduler-service/replay
+ * @module scheduler-service/dry-run
  *
  * Evaluates rules at times in the past or in a test, with the same runners as in production and as fast as
  * the data source answers. The alerts are collected instead of sent.
@@ -16,7 +16,7 @@ import type { LoadedGroup } from '../rules/rule-set.ts';
 import type { SchedulerSettings } from '../settings.ts';
 import { noGuard } from '../sources/source-guard.ts';
 
-export interface ReplayDeps {
+export interface DryRunDeps {
   /** Real timers, used for queries. */
   readonly timers: Timers;
   readonly random: Random;
@@ -28,7 +28,7 @@ export interface ReplayDeps {
   readonly isRecording?: boolean;
 }
 
-export interface ReplayedRule {
+export interface DryRunRule {
   readonly name: string;
   readonly loaded: LoadedGroup;
   readonly rule: RuleRunner['rule'];
@@ -40,15 +40,15 @@ export interface ReplayedRule {
   readonly failure: (message: string) => AppError;
 }
 
-export class Replay {
-  readonly rules: readonly ReplayedRule[];
+export class DryRun {
+  readonly rules: readonly DryRunRule[];
   /** The alerts that would have been sent, oldest first. */
   readonly sent: { readonly at: WallMs; readonly alerts: readonly OutgoingAlert[] }[] = [];
-  readonly #deps: ReplayDeps;
+  readonly #deps: DryRunDeps;
   #now: WallMs = 0;
 
   /** Recording rules are left out, unless `isRecording` is set. */
-  constructor(groups: readonly LoadedGroup[], deps: ReplayDeps) {
+  constructor(groups: readonly LoadedGroup[], deps: DryRunDeps) {
     this.#deps = deps;
     const runnerDeps = this.#runnerDeps();
     this.rules = groups.flatMap((loaded) =>

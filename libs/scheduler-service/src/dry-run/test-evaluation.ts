@@ -10,13 +10,13 @@ import { ALERT_METRICS, dialectOf, metricsIn } from '@tocsin/evaluation';
 import type { QueryDialect } from '@tocsin/evaluation';
 import { AppError } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
-import type { ReplayedRule } from './replay.ts';
+import type { DryRunRule } from './dry-run.ts';
 import type { QueryOptions } from '../sources/data-source.ts';
 import type { TestSource } from './test-source.ts';
 
 interface OrderedRule {
   readonly order: number;
-  readonly replayed: ReplayedRule;
+  readonly dryRule: DryRunRule;
   /** The expression and how far it looks back. Undefined if the rule must be evaluated step by step. */
   readonly query: { readonly expr: string; readonly offsetMs: number } | undefined;
   /** Metrics that it reads before another rule, or the rule itself, records them. */
@@ -32,27 +32,27 @@ interface OrderedRule {
  * Prometheus cannot evaluate, because they are written for another data source.
  */
 export async function evaluateTest(
-  rules: readonly ReplayedRule[],
+  rules: readonly DryRunRule[],
   { stepMs, times }: { readonly times: readonly WallMs[]; readonly stepMs: number },
   source: TestSource,
   options: QueryOptions,
-  onEvaluated: (rule: ReplayedRule, at: WallMs) => void,
-): Promise<ReadonlyMap<ReplayedRule, QueryDialect>> {
-  const skipped = new Map<ReplayedRule, QueryDialect>();
-  const skipOrThrow = ({ replayed }: OrderedRule, cause: unknown): void => {
-    const dialect = 'expr' in replayed.rule ? dialectOf(replayed.rule.expr) : undefined;
+  onEvaluated: (rule: DryRunRule, at: WallMs) => void,
+): Promise<ReadonlyMap<DryRunRule, QueryDialect>> {
+  const skipped = new Map<DryRunRule, QueryDialect>();
+  const skipOrThrow = ({ dryRule }: OrderedRule, cause: unknown): void => {
+    const dialect = 'expr' in dryRule.rule ? dialectOf(dryRule.rule.expr) : undefined;
     if (!(cause instanceof AppError) || dialect === undefined) throw cause;
-    skipped.set(replayed, dialect);
+    skipped.set(dryRule, dialect);
   };
-  const evaluate = async ({ order, replayed }: OrderedRule, at: WallMs): Promise<void> => {
+  const evaluate = async ({ order, dryRule }: OrderedRule, at: WallMs): Promise<void> => {
     source.store.writer = { slot: at, rule: order };
-    await replayed.evaluate(at);
-    onEvaluated(replayed, at);
+    await dryRule.evaluate(at);
+    onEvaluated(dryRule, at);
   };
   const stepByStep = async (several: readonly OrderedRule[]): Promise<void> => {
     for (const at of times) {
       for (const rule of several) {
-        if (skipped.has(rule.replayed)) continue;
+        if (skipped.has(rule.dryRule)) continue;
         source.store.view = { slot: at, rule: rule.order };
         await evaluate(rule, at).catch((cause: unknown) => skipOrThrow(rule, cause));
       }
@@ -77,7 +77,7 @@ export async function evaluateTest(
       const { expr, offsetMs } = rule.query;
       const queried = times.map((at) => at - offsetMs);
       const hasResult = await source.prefetch(expr, queried, stepMs, options).catch((cause: unknown) => {
-        skipOrThrow(rule, cause instanceof AppError ? rule.replayed.failure(cause.message) : cause);
+        skipOrThrow(rule, cause instanceof AppError ? rule.dryRule.failure(cause.message) : cause);
         return false;
       });
       if (hasResult) for (const at of times) await evaluate(rule, at);
@@ -92,7 +92,7 @@ export async function evaluateTest(
 /** A selector that can look into the future, where samples are that Prometheus does not have yet. */
 const LOOKS_AHEAD = /\boffset\s*-|@/i;
 
-function inOrder(rules: readonly ReplayedRule[], hasHistory: boolean): readonly OrderedRule[] {
+function inOrder(rules: readonly DryRunRule[], hasHistory: boolean): readonly OrderedRule[] {
   const writes = rules.map(({ rule }): readonly string[] => {
     if (rule.kind === 'grafana-recording') return [rule.metric];
     if (rule.kind === 'recording') return [rule.name];
@@ -101,8 +101,8 @@ function inOrder(rules: readonly ReplayedRule[], hasHistory: boolean): readonly 
   /** The last rule that records each metric. */
   const writers = new Map(writes.flatMap((names, order) => names.map((name) => [name, order] as const)));
   const recorded = new Set(writers.keys());
-  return rules.map((replayed, order) => {
-    const { loaded, rule } = replayed;
+  return rules.map((dryRule, order) => {
+    const { loaded, rule } = dryRule;
     const isPrometheus = loaded.kind === 'prometheus' && 'expr' in rule;
     const texts = rule.kind === 'alerting' ? [...rule.labels.values, ...rule.annotations.values] : [];
     const text = isPrometheus
@@ -112,7 +112,7 @@ function inOrder(rules: readonly ReplayedRule[], hasHistory: boolean): readonly 
     const canRange = isPrometheus && hasHistory && !LOOKS_AHEAD.test(rule.expr);
     return {
       order,
-      replayed,
+      dryRule,
       query: canRange ? { expr: rule.expr, offsetMs: loaded.group.queryOffsetMs } : undefined,
       readsPrevious: reads.filter((name) => (writers.get(name) ?? -1) >= order),
       writes: writes[order] ?? [],

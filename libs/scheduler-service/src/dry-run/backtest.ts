@@ -4,8 +4,8 @@ import type { WallMs } from '@tocsin/kernel';
 import type { Fingerprint, LabelSet } from '@tocsin/model';
 import type { LoadedGroup, LoadedSource } from '../rules/rule-set.ts';
 import { prefetchedSource } from './prefetched-source.ts';
-import { Replay } from './replay.ts';
-import type { ReplayDeps } from './replay.ts';
+import { DryRun } from './dry-run.ts';
+import type { DryRunDeps } from './dry-run.ts';
 
 /** With more evaluations, rules whose data source has no range queries would take hours. */
 const EVALUATIONS_MAX = 500_000;
@@ -33,7 +33,7 @@ export interface BacktestedRule {
 export async function backtest(
   group: LoadedGroup,
   span: { readonly from: WallMs; readonly to: WallMs },
-  deps: ReplayDeps,
+  deps: DryRunDeps,
 ): Promise<readonly BacktestedRule[]> {
   const { intervalMs } = group.group;
   // Queries use multiples of the interval, because range queries return points at these times.
@@ -49,14 +49,14 @@ export async function backtest(
       'limit',
       `group ${group.group.name}: ${evaluations} evaluations, at most ${EVALUATIONS_MAX}; choose a shorter time`,
     );
-  const replay = new Replay([withPast(group, span.to)], deps);
-  const firings = replay.rules.map(() => new Firings());
+  const dryRun = new DryRun([withPast(group, span.to)], deps);
+  const firings = dryRun.rules.map(() => new Firings());
   for (let nth = 0; nth < evaluations; nth++) {
     const at = first + nth * intervalMs;
-    await replay.evaluate(at);
-    for (const [index, { alerts }] of replay.rules.entries()) firings[index]?.note(alerts(), at);
+    await dryRun.evaluate(at);
+    for (const [index, { alerts }] of dryRun.rules.entries()) firings[index]?.note(alerts(), at);
   }
-  return replay.rules.map(({ loaded, name }, index) => ({
+  return dryRun.rules.map(({ loaded, name }, index) => ({
     name,
     group: loaded.group.name,
     firings: firings[index]?.all ?? [],
@@ -84,7 +84,7 @@ class Firings {
   /** Positions in `all`. */
   readonly #open = new Map<Fingerprint, number>();
 
-  note(alerts: ReplayAlerts, at: WallMs): void {
+  note(alerts: DryRunAlerts, at: WallMs): void {
     const seen = new Set<Fingerprint>();
     for (const { labels, state } of alerts) {
       if (!isFiring(state)) continue;
@@ -101,7 +101,7 @@ class Firings {
     }
   }
 }
-type ReplayAlerts = ReturnType<Replay['rules'][number]['alerts']>;
+type DryRunAlerts = ReturnType<DryRun['rules'][number]['alerts']>;
 
 /** Understands the states of both models. Grafana's may have a reason appended. */
 export const isFiring = (state: string): boolean =>

@@ -1,5 +1,5 @@
 /**
- * @module scheduler-service/replay/test-file
+ * @module scheduler-service/dry-run/test-file
  *
  * Reads test files of `promtool test rules`, with our additions: an Alertmanager configuration, silences, and
  * expected notifications.
