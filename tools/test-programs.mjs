@@ -30,6 +30,13 @@ const programs = [
     isThere: () => onPath('vmalert'),
     skipped: 'vmalert in the benchmark of rules',
   },
+  { package: 'spin', isThere: () => onPath('spin'), skipped: 'the model of who sends' },
+  { package: 'gcc', isThere: () => onPath('gcc'), skipped: 'the model of who sends' },
+  {
+    package: 'libc6-dev',
+    isThere: () => existsSync('/usr/include/stdio.h'),
+    skipped: 'the model of who sends',
+  },
   { package: 'tini', isThere: () => onPath('tini'), skipped: 'tests of the images' },
   { package: 'iproute2', isThere: () => onPath('ip'), skipped: 'tests in network namespaces' },
   { package: 'systemd', isThere: () => onPath('systemd-analyze'), skipped: 'tests of the Debian package' },
