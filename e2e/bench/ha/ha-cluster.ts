@@ -31,7 +31,8 @@ const RECEIVERS_REPLICAS = 2;
 /** As a Prometheus that evaluates its rules so often would; a replica that came back receives all alerts again. */
 const RESEND_MS = 2_000;
 const SEND_TIMEOUT_MS = 2_000;
-const AN_HOUR_MS = 3_600_000;
+/** Prometheus makes a firing alert valid for this long, each time that it sends it. */
+const VALID_MS = 4 * 60_000;
 /** The groups of one change do not fall due at once, so that a fault finds some of them under way. */
 const BATCHES = 8;
 const STAGGER_MS = 250;
@@ -44,7 +45,8 @@ const SLACK_MS = 2_000;
 interface PostedAlert {
   readonly labels: Readonly<Record<string, string>>;
   readonly startsAt: string;
-  endsAt: string;
+  /** Undefined while the alert fires. */
+  readonly endsAt: string | undefined;
 }
 
 export class HaCluster {
@@ -172,7 +174,7 @@ export class HaCluster {
         const name = `Group${group}{step=${step}}`;
         const now = Date.now();
         const startsAt = this.#alerts.get(name)?.startsAt ?? new Date(now).toISOString();
-        const alert = { labels, startsAt, endsAt: new Date(isEnd ? now : now + AN_HOUR_MS).toISOString() };
+        const alert = { labels, startsAt, endsAt: isEnd ? new Date(now).toISOString() : undefined };
         this.#alerts.set(name, alert);
         changed.push(alert);
         expected.push(`${isEnd ? '-' : '+'}${name}`);
@@ -232,7 +234,8 @@ export class HaCluster {
 
   /** To each on its own: one that stands still or is gone holds up nobody. */
   async #post(alerts: readonly PostedAlert[]): Promise<void> {
-    const body = JSON.stringify(alerts);
+    const validUntil = new Date(Date.now() + VALID_MS).toISOString();
+    const body = JSON.stringify(alerts.map((alert) => ({ ...alert, endsAt: alert.endsAt ?? validUntil })));
     await Promise.allSettled(
       this.replicas.map((replica) =>
         replica.api('alerts', {

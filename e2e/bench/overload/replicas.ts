@@ -10,7 +10,9 @@ export type Program = 'real' | 'tocsin';
 
 /** The default of `--cluster.peer-timeout` in both programs. */
 const PEER_TIMEOUT_MS = 15_000;
-const AN_HOUR_MS = 3_600_000;
+/** The timings of a Prometheus with its default settings. */
+const VALID_MS = 4 * 60_000;
+const REPEAT_MS = 2 * 60_000;
 const RETRY_MS = 1_000;
 const POLL_MS = 250;
 const QUIET_MS = 5_000;
@@ -57,27 +59,31 @@ interface Load {
   /** The time between the starts of two batches of alerts. */
   readonly everyMs: number;
   readonly startMs: number;
-  /** Default: an hour. */
+  /** After this time, the sender ends an alert. Without it, alerts are repeated until the stage ends. */
   readonly lifeMs?: number;
 }
 
-/** Sends to each replica at its own pace and repeats failed requests, like Prometheus, until the stage ends. */
+/**
+ * Sends to each replica at its own pace and retries failed requests, like Prometheus. Resolves when each replica has
+ * accepted all alerts, and their ends if they have any.
+ */
 export async function sendAlerts(
   stage: LimitedStage,
   replicas: readonly Replica[],
   load: Load,
 ): Promise<void> {
-  const { alerts, perRequest, everyMs, startMs, lifeMs = AN_HOUR_MS } = load;
-  const sendTo = async ({ url, process }: Replica): Promise<void> => {
+  const { alerts, perRequest, everyMs, startMs, lifeMs = Infinity } = load;
+  const sendTo = async ({ url, process }: Replica, ageMs: number): Promise<void> => {
     for (let first = 0; first < alerts.length; first += perRequest) {
-      const dueMs = startMs + (first / perRequest) * everyMs;
+      const startsAtMs = startMs + (first / perRequest) * everyMs;
+      const dueMs = startsAtMs + ageMs;
       await pace(Math.max(0, dueMs - Date.now()));
       const body = JSON.stringify(
         alerts.slice(first, first + perRequest).map((labels) => ({
           labels: { cluster: 'eu-west-1', namespace: 'shop', job: 'node', severity: 'page', ...labels },
           annotations: { summary: `${labels.instance} has been unreachable for five minutes` },
-          startsAt: new Date(dueMs),
-          endsAt: new Date(dueMs + lifeMs),
+          startsAt: new Date(startsAtMs),
+          endsAt: new Date(ageMs < lifeMs ? dueMs + VALID_MS : dueMs),
           generatorURL: 'http://prometheus:9090/graph?g0.expr=up+%3D%3D+0',
         })),
       );
@@ -88,7 +94,19 @@ export async function sendAlerts(
       }
     }
   };
-  await Promise.all(replicas.map(sendTo));
+  const keepSending = async (replica: Replica): Promise<void> => {
+    for (let ageMs = 0; ageMs < lifeMs && !stage.isOver && replica.process.isRunning();) {
+      ageMs = Math.min(ageMs + REPEAT_MS, lifeMs);
+      await sendTo(replica, ageMs);
+    }
+  };
+  await Promise.all(
+    replicas.map(async (replica) => {
+      await sendTo(replica, 0);
+      const rest = keepSending(replica);
+      if (lifeMs < Infinity) await rest;
+    }),
+  );
 }
 
 /** Waits for a condition, and says whether it came in time. Unlike in a test, the end of the time is a result. */

@@ -51,7 +51,7 @@ const missingOf = (tally: Tally, groups: readonly (readonly Labels[])[]): Figure
 
 const pauses: Row = {
   name: 'pauses',
-  title: 'each paused for 1.2 s and running for 0.4 s, out of step; alerts last 20 s',
+  title: 'each paused for 1.2 s and running for 0.4 s, out of step; alerts are ended after 20 s',
   goal: 'all, within 10 s; at most one duplicate',
   run: async (program, newStage) => {
     // The alerts start at different points of the rhythm.
