@@ -19,7 +19,6 @@ import { msOf, type Alert, type ReceiverRef } from '@tocsin/model';
 import { isEpisodeOver, knownStartOf } from '../episodes.ts';
 import type { FlushAlert } from '../group.ts';
 import { isListed, type NflogEntry } from '../nflog-entry.ts';
-import type { DedupAnswer } from '../notification/dedup.ts';
 import { keepingIncidentOpen, type Batch } from '../notification/suppressed-ends.ts';
 import type { IntegrationConfig } from '../integrations/integration-config.ts';
 
@@ -143,25 +142,18 @@ interface EscalationQuestion extends GroupNow {
   readonly integration: Pick<IntegrationConfig, 'sendResolvedWhenSuppressed'>;
 }
 
-export interface EscalationAnswer extends DedupAnswer {
-  /** The message contains these alerts. */
-  readonly alerts: readonly FlushAlert[];
-}
-
-const NOTHING: EscalationAnswer = { send: false, reason: 'none', alerts: [] };
-
-/** Decides what the second receiver gets: the escalation, the end of an escalated episode, or nothing. */
-export function decideEscalation(question: EscalationQuestion): EscalationAnswer {
+/** Returns the alerts for the second receiver: those of the escalation, the end of an escalated episode, or none. */
+export function escalatedAlerts(question: EscalationQuestion): readonly FlushAlert[] {
   const { afterMs, batch, countdown, entry, integration, now } = question;
   if (isEpisodeOver(batch)) {
     const keepsIncident = integration.sendResolvedWhenSuppressed === true;
-    if (keepsIncident && keepingIncidentOpen(batch, entry).length > 0) return NOTHING;
+    if (keepsIncident && keepingIncidentOpen(batch, entry).length > 0) return [];
     const suppressed = keepsIncident ? batch.suppressed : [];
     const alerts = batch.unsuppressed.length > 0 ? batch.unsuppressed : suppressed;
     const isOpen = entry !== undefined && entry.firing.length > 0;
-    return isOpen && alerts.length > 0 ? { send: true, reason: 'all alerts resolved', alerts } : NOTHING;
+    return isOpen ? alerts : [];
   }
   const isDue = now >= (escalationDueAt(countdown, afterMs) ?? Infinity);
-  if (!isDue || isEscalated(entry, countdown) || !unansweredOf(question).some(isFiring)) return NOTHING;
-  return { send: true, reason: 'escalation', alerts: batch.unsuppressed.filter(isFiring) };
+  if (!isDue || isEscalated(entry, countdown) || !unansweredOf(question).some(isFiring)) return [];
+  return batch.unsuppressed.filter(isFiring);
 }

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { addMs, instantOf, type NotificationReason } from '@tocsin/model';
 import { describe, expect, it } from 'vitest';
-import { decide, type DedupQuestion } from './dedup.ts';
+import { decide, ruleFor, type DedupQuestion } from './dedup.ts';
 import { entryOf, hashOf, HOUR, NOON } from '../testing/fixtures.ts';
 
 const A = hashOf(1);
@@ -23,75 +23,74 @@ interface Row {
 
 const rows: readonly Row[] = [
   {
-    claim: 'row 1: sends a firing alert that was never notified',
+    claim: 'sends a firing alert that was never notified',
     firing: [A],
     expected: 'first notification',
   },
   {
-    claim: 'row 2: sends nothing about alerts that resolved before anyone was notified',
+    claim: 'sends nothing about alerts that resolved before anyone was notified',
     resolved: [A],
     expected: 'none',
   },
-  { claim: 'row 2: sends nothing for an empty batch', expected: 'none' },
+  { claim: 'sends nothing for an empty batch', expected: 'none' },
   {
-    claim: 'row 3: calls it the first notification when the log contains no firing alert',
+    claim: 'calls it the first notification when the log contains no firing alert',
     entry: { resolved: [A] },
     firing: [A],
     expected: 'first notification',
   },
   {
-    claim: 'row 4: sends when one firing alert is not in the log',
+    claim: 'sends when one firing alert is not in the log',
     entry: { firing: [A] },
     firing: [A, B],
     expected: 'new alerts added',
   },
   {
-    claim: 'row 4 wins over row 7: the reason is the new alert, not the resolved one',
+    claim: 'gives the new alert as the reason, not the resolved one',
     entry: { firing: [A] },
     firing: [B],
     resolved: [A],
     expected: 'new alerts added',
   },
   {
-    claim: 'row 5: sends when the last firing alert has resolved',
+    claim: 'sends when the last firing alert has resolved',
     entry: { firing: [A] },
     resolved: [A],
     expected: 'all alerts resolved',
   },
   {
-    claim: 'row 5: applies without send_resolved, too, so that the log forgets the firing alerts',
+    claim: 'logs the last end without send_resolved, too, so that the log forgets the firing alerts',
     entry: { firing: [A] },
     resolved: [A],
     sendResolved: false,
     expected: 'all alerts resolved',
   },
   {
-    claim: 'row 5: applies when the firing alert has only left the batch',
+    claim: 'calls the group resolved when the firing alert has only left the batch',
     entry: { firing: [A] },
     expected: 'all alerts resolved',
   },
   {
-    claim:
-      'row 6: sends nothing when the log says that all are resolved, even if another alert resolves later',
+    claim: 'sends nothing when the log says that all are resolved, even if another alert resolves later',
     entry: { resolved: [A] },
     resolved: [A, B],
     expected: 'none',
   },
   {
-    claim: 'row 6: repeats nothing when no alert is firing',
+    claim: 'repeats nothing when no alert is firing',
     entry: { resolved: [A], ageMs: 1000 * HOUR },
     resolved: [A],
     expected: 'none',
   },
   {
-    claim: 'row 7: sends when one of several alerts has resolved',
+    claim: 'sends when one of several alerts has resolved',
     entry: { firing: [A, B] },
     firing: [A],
     resolved: [B],
     expected: 'some alerts resolved',
   },
   {
-    claim: 'row 7: does not apply without send_resolved',
+    claim: 'sends no single end without send_resolved',
     entry: { firing: [A, B] },
     firing: [A],
     resolved: [B],
@@ -99,39 +98,39 @@ const rows: readonly Row[] = [
     expected: 'none',
   },
   {
-    claim: 'row 7: does not apply when the log already lists the alert as resolved',
+    claim: 'sends no end when the log already lists the alert as resolved',
     entry: { firing: [A], resolved: [B, C] },
     firing: [A],
     resolved: [B],
     expected: 'none',
   },
   {
-    claim: 'row 8: repeats when the entry is older than the repeat interval by a nanosecond',
+    claim: 'repeats when the entry is older than the repeat interval by a nanosecond',
     entry: { firing: [A], ageMs: 4 * HOUR + 1e-6 },
     firing: [A],
     expected: 'repeat interval elapsed',
   },
   {
-    claim: 'row 9: sends nothing when the entry is exactly as old as the repeat interval',
+    claim: 'sends nothing when the entry is exactly as old as the repeat interval',
     entry: { firing: [A], ageMs: 4 * HOUR },
     firing: [A],
     expected: 'none',
   },
   {
-    claim: 'row 9: sends nothing when a peer with a faster clock has sent',
+    claim: 'sends nothing when a peer with a faster clock has sent',
     entry: { firing: [A], ageMs: -HOUR },
     firing: [A],
     expected: 'none',
   },
   {
-    claim: 'row 9: ignores an alert that left the batch without resolving',
+    claim: 'ignores an alert that left the batch without resolving',
     entry: { firing: [A, B] },
     firing: [A],
     expected: 'none',
   },
 ];
 
-const questionOf = (row: Row): DedupQuestion => ({
+const questionOf = (row: Omit<Row, 'claim' | 'expected'>): DedupQuestion => ({
   entry:
     row.entry === undefined
       ? undefined
@@ -150,6 +149,37 @@ const questionOf = (row: Row): DedupQuestion => ({
 describe('decide', () => {
   it.each(rows)('$claim', (row) => {
     expect(decide(questionOf(row))).toEqual({ send: row.expected !== 'none', reason: row.expected });
+  });
+
+  const ended = { entry: { firing: [A, B] }, resolved: [A] };
+  const unchanged = { entry: { firing: [A] }, firing: [A] };
+  const old = { entry: { firing: [A], ageMs: 5 * HOUR }, firing: [A] };
+  const awaited = { peerHasMore: true, isPeerAwaited: true };
+
+  it.each<[string, Omit<Row, 'claim' | 'expected'>, Partial<DedupQuestion>, string]>([
+    ['incomplete replica', ended, { isIncomplete: true }, 'end held'],
+    ['open incident', ended, { isIncidentOpen: true, targetLacksEnd: true }, 'end held'],
+    ['open incident', { entry: ended.entry }, { isIncidentOpen: true, isEmpty: true }, 'end held'],
+    ['nothing to show', { entry: ended.entry }, { isEmpty: true }, 'none'],
+    ['rest is with a peer', { entry: ended.entry }, awaited, 'none'],
+    ['peer sends the end', ended, awaited, 'end held'],
+    ['all resolved', ended, { peerHasMore: true }, 'all alerts resolved'],
+    ['all resolved', ended, { ...awaited, sendResolved: false }, 'all alerts resolved'],
+    ['all resolved', ended, { isEscalation: true }, 'all alerts resolved'],
+    ['target lacks the last end', { resolved: [A] }, { targetLacksEnd: true }, 'all alerts resolved'],
+    ['escalation', unchanged, { isEscalation: true }, 'escalation'],
+    ['new alert', unchanged, { hasNewEpisode: true, isAcknowledged: true }, 'new alerts added'],
+    ['mute ended', old, { isAcknowledged: true, remindSince: NOON }, 'mute interval ended'],
+    ['target lacks an alert', old, { isAcknowledged: true, targetLacksFiring: true }, 'new alerts added'],
+    ['target lacks an end', unchanged, { targetLacksEnd: true }, 'some alerts resolved'],
+    ['acknowledged', old, { isAcknowledged: true }, 'repeat held'],
+    ['nothing new', old, { isOutdated: true }, 'none'],
+    ['nothing new', unchanged, { targetLacksEnd: true, sendResolved: false }, 'none'],
+  ])('answers by the row "%s" for %j with %j', (name, row, facts, expected) => {
+    const rule = ruleFor({ ...questionOf(row), ...facts });
+    const { isEndHeld, isHeld, reason } = rule.answer;
+    const held = (isEndHeld && 'end held') ?? (isHeld && 'repeat held');
+    expect([rule.name, held ?? reason]).toEqual([name, expected]);
   });
 
   const hashes = fc.uniqueArray(fc.integer({ min: 0, max: 12 }).map(hashOf), { maxLength: 8 });

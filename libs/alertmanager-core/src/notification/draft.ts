@@ -1,8 +1,9 @@
 /**
  * @module alertmanager-core/notification/draft
  *
- * The notification that an integration would get at a certain moment, and whether it must be sent
- * (`alerting/dedup` decides that). Nothing here waits or sends; notify.ts does.
+ * The notification that an integration would get at a certain moment. `chooseAlerts` chooses its alerts, `#question`
+ * collects the facts, and the table in `alerting/dedup` decides whether it is sent. Nothing here waits or sends;
+ * notify.ts does.
  */
 import {
   decide,
@@ -17,6 +18,7 @@ import {
   withSuppressedEnds,
   type Batch,
   type DedupAnswer,
+  type DedupQuestion,
   type FlushAlert,
   type IntegrationConfig,
   type NflogEntry,
@@ -38,7 +40,7 @@ import { withForgottenEnds } from './forgotten-alerts.ts';
 import type { PartialDeliveries } from './partial-deliveries.ts';
 import type { ReceiversClient } from './receivers-client.ts';
 import { contentFor, labelsOf, MESSAGE_LIMIT, noticeOfOmitted, shorten } from './shorten.ts';
-import { lackingAlerts, leaveEndToPeer, withoutNotifiedTimeouts } from './uncertain-alerts.ts';
+import { isPeerAwaited, lackingAlerts, withoutNotifiedTimeouts } from './uncertain-alerts.ts';
 
 /**
  * Minimum time for an attempt, even at the end of a flush. An interrupted attempt may have arrived and would
@@ -89,15 +91,15 @@ export class Draft {
   readonly resolved: readonly AlertHash[];
   /** What people were notified of last, according to the log when this draft was created. */
   readonly entry: NflogEntry | undefined;
-  /** Alerts that the log lists as firing and that this replica may just not have got, or not have got again. The next entry keeps them. */
-  readonly lacking: readonly AlertHash[];
-  /** Alerts that keep the incident open, because they are suppressed or their end is delayed. The next entry keeps them, too. */
+  /** Notified alerts that the message does not show, but that keep its incident open. The next entry keeps them. */
   readonly open: readonly AlertHash[];
+  /** Notified alerts that an incomplete replica has not got. The next entry keeps them, too. */
+  readonly lacking: readonly AlertHash[];
+  /** The messages since `entry` that only some targets of the integration have. */
+  readonly #partial: readonly PartialMessage[];
   readonly answer: DedupAnswer;
   /** This holds back a repeat that is due. */
   readonly heldBy: Hold | undefined;
-  /** The messages since `entry` that only some targets of the integration have. */
-  readonly #partial: readonly PartialMessage[];
   readonly #isAcknowledged: boolean;
   readonly #tenant: Tenant;
   #id: string | undefined;
@@ -105,73 +107,61 @@ export class Draft {
   /** Reads the notification log as it is now. */
   constructor(deps: DraftDeps, pending: PendingNotification, batch: Batch) {
     const { context, integration, loggedAs } = pending;
-    const { group, now } = context;
-    const entry = deps.log.entryOf(group.key, loggedAs);
-    const escalation = context.escalation?.(batch, entry, integration);
-    const all =
-      escalation?.alerts ??
-      withoutNotifiedTimeouts(alertsFor(deps, pending, batch, entry), entry, deps.isOwnEntry);
-    const damped = group.route.resolveDelayMs === undefined ? undefined : splitDelayed(all, entry);
-    const alerts = damped?.shown ?? all;
+    const entry = deps.log.entryOf(context.group.key, loggedAs);
+    const { alerts, open } = chooseAlerts(deps, pending, batch, entry);
     const hold = deps.hooks.holdsRepeat(alerts);
     const firing: AlertHash[] = [];
     const resolved: AlertHash[] = [];
     for (const { alert, isResolved } of alerts) (isResolved ? resolved : firing).push(alert.labels.hash);
     this.#tenant = deps.tenant;
     this.#id = deps.replay?.nextId();
+    this.#isAcknowledged = hold !== undefined;
     this.pending = pending;
     this.alerts = alerts;
     this.firing = firing;
     this.resolved = resolved;
     this.entry = entry;
+    this.open = open;
     // Without `send_resolved`, nobody is notified of an end, and an outdated entry would suppress a new alert.
     this.lacking = integration.sendResolved && deps.mayLackAlerts() ? lackingAlerts(batch, entry) : [];
-    this.open =
-      integration.sendResolvedWhenSuppressed === true
-        ? keepingIncidentOpen(batch, entry).map(({ alert }) => alert.labels.hash)
-        : [];
-    if (damped !== undefined) this.open = this.open.concat(damped.delayed);
-    const notified = integration.sendResolved
-      ? withForgottenEnds(entry, alerts, group.route, deps.isOutdated)
-      : entry;
-    const ends = newlyResolved(alerts, notified);
-    this.answer =
-      escalation ??
-      decide({
-        entry: notified,
-        firing: new Set(firing),
-        hasNewEpisode: entry !== undefined && deps.hooks.hasNewEpisode(alerts, msOf(entry.at)),
-        isIncidentOpen: this.open.length > 0,
-        resolved: ends,
-        sendResolved: integration.sendResolved,
-        repeatIntervalMs: group.route.repeatIntervalMs,
-        remindSince: context.remindSince,
-        isAcknowledged: hold !== undefined,
-        isOutdated: firing.every(deps.isOutdated),
-        nowMs: now + leadOf(entry, deps.clock.wall()),
-      });
     this.#partial = deps.partialDeliveries.since(pending.lease, entry);
-    this.#isAcknowledged = hold !== undefined;
-    const isEndDelayed = firing.length === 0 && damped !== undefined && damped.delayed.length > 0;
-    if (!this.answer.send && escalation === undefined && !isEndDelayed)
-      this.answer = this.#correction() ?? this.answer;
-    const isGroupEnd = integration.sendResolved && this.answer.reason === 'all alerts resolved';
-    if (isGroupEnd && entry !== undefined && mayBeFromPeer(deps, context, entry))
-      this.answer =
-        leaveEndToPeer(context, batch, entry, ends.size > 0 || this.isAfterPartialDelivery) ?? this.answer;
-    if (this.#isEndInDoubt || this.answer.isEndHeld === true) context.onEndWithheld?.();
+    this.answer = decide(this.#question(deps, batch));
     this.heldBy = this.answer.isHeld === true ? hold : undefined;
+    if (this.answer.isEndHeld === true) context.onEndWithheld?.();
   }
 
-  /** The log sees no change, but a target may have a later message that is no longer true. */
-  #correction(): DedupAnswer | undefined {
-    if (this.#partial.length === 0) return undefined;
-    const { firing } = this;
-    if (isCorrectionDue(this.#partial, { firing, resolved: [] }))
-      return { send: true, reason: 'new alerts added' };
-    if (!isCorrectionDue(this.#partial, this)) return undefined;
-    if (firing.length === 0) return { send: true, reason: 'all alerts resolved' };
-    return this.pending.integration.sendResolved ? { send: true, reason: 'some alerts resolved' } : undefined;
+  #question(deps: DraftDeps, batch: Batch): DedupQuestion {
+    const { alerts, entry, firing, resolved } = this;
+    const partial = this.#partial;
+    const { context, integration } = this.pending;
+    const { route } = context.group;
+    const { sendResolved } = integration;
+    const isEscalation = context.escalation !== undefined;
+    const notified = sendResolved ? withForgottenEnds(entry, alerts, route, deps.isOutdated) : entry;
+    // It reads all alerts, and only matters if none fires.
+    const peerHasMore =
+      firing.length === 0 && mayBeFromPeer(deps, context, entry) && lackingAlerts(batch, entry).length > 0;
+    return {
+      entry: notified,
+      firing: new Set(firing),
+      resolved: newlyResolved(alerts, notified),
+      sendResolved,
+      repeatIntervalMs: route.repeatIntervalMs,
+      nowMs: context.now + leadOf(entry, deps.clock.wall()),
+      isEmpty: alerts.length === 0,
+      isIncomplete: this.lacking.length > 0,
+      peerHasMore,
+      isPeerAwaited: peerHasMore && isPeerAwaited(context, batch, entry),
+      // An escalation looks after its own incident.
+      isIncidentOpen: !isEscalation && this.open.length > 0,
+      isEscalation,
+      hasNewEpisode: entry !== undefined && deps.hooks.hasNewEpisode(alerts, msOf(entry.at)),
+      isAcknowledged: this.#isAcknowledged,
+      isOutdated: firing.every(deps.isOutdated),
+      remindSince: context.remindSince,
+      targetLacksFiring: partial.length > 0 && isCorrectionDue(partial, { firing, resolved: [] }),
+      targetLacksEnd: partial.length > 0 && isCorrectionDue(partial, { firing: [], resolved }),
+    };
   }
 
   /** Describes this notification, with the targets that already have it. */
@@ -191,12 +181,7 @@ export class Draft {
   }
 
   get isDue(): boolean {
-    return this.alerts.length > 0 && this.answer.send && !this.#isEndInDoubt;
-  }
-
-  /** The message would say that the whole group is resolved, although alerts are lacking. */
-  get #isEndInDoubt(): boolean {
-    return this.lacking.length > 0 && this.firing.length === 0;
+    return this.answer.send;
   }
 
   /** A hash of all alerts. It is calculated on demand, since most drafts do not need it. */
@@ -218,21 +203,43 @@ export class Draft {
   }
 }
 
-function mayBeFromPeer({ log }: DraftDeps, { peers }: FlushContext, entry: NflogEntry): boolean {
-  const origin = log.originOf(entry);
+function mayBeFromPeer({ log }: DraftDeps, { peers }: FlushContext, entry: NflogEntry | undefined): boolean {
+  const origin = entry && log.originOf(entry);
   return origin !== undefined && (!origin.isRestored || peers > 0);
 }
 
-function alertsFor(
-  { earlierRoutes }: DraftDeps,
-  { context, integration }: PendingNotification,
+/** Returns the alerts that the message shows, and those that keep its incident open without being shown. */
+function chooseAlerts(
+  deps: DraftDeps,
+  pending: PendingNotification,
   batch: Batch,
   entry: NflogEntry | undefined,
+): Pick<Draft, 'alerts' | 'open'> {
+  const { context, integration } = pending;
+  const hasIncident = integration.sendResolvedWhenSuppressed === true;
+  const suppressed = hasIncident
+    ? keepingIncidentOpen(batch, entry).map(({ alert }) => alert.labels.hash)
+    : [];
+  let alerts = context.escalation?.(batch, entry, integration);
+  if (alerts === undefined) {
+    alerts = hasIncident ? withSuppressedEnds(batch, entry) : batch.unsuppressed;
+    alerts = withoutEarlierRoutes(deps, pending, alerts, entry);
+    alerts = withoutNotifiedTimeouts(alerts, entry, deps.isOwnEntry);
+  }
+  if (context.group.route.resolveDelayMs === undefined) return { alerts, open: suppressed };
+  const { delayed, shown } = splitDelayed(alerts, entry);
+  return { alerts: shown, open: suppressed.concat(delayed) };
+}
+
+/** With `--notifications.once`, leaves out the alerts that an earlier route sends to the same destination. */
+function withoutEarlierRoutes(
+  { earlierRoutes }: DraftDeps,
+  { context, integration }: PendingNotification,
+  alerts: readonly FlushAlert[],
+  entry: NflogEntry | undefined,
 ): readonly FlushAlert[] {
-  const all =
-    integration.sendResolvedWhenSuppressed === true ? withSuppressedEnds(batch, entry) : batch.unsuppressed;
-  if (earlierRoutes === undefined) return all;
-  return all.filter(
+  if (earlierRoutes === undefined) return alerts;
+  return alerts.filter(
     ({ alert, isResolved }) =>
       // Anyone who was notified of an alert must also be notified of its end.
       (isResolved && isListed(entry?.firing ?? [], alert.labels.hash)) ||

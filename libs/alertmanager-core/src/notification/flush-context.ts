@@ -1,4 +1,4 @@
-import type { Batch, EscalationAnswer, FlushAlert, IntegrationConfig, NflogEntry } from '@tocsin/alerting';
+import type { Batch, FlushAlert, IntegrationConfig, NflogEntry } from '@tocsin/alerting';
 import type { MonoMs, WallMs } from '@tocsin/kernel';
 import type { Alert } from '@tocsin/model';
 import type { CancelSignal } from '../cancel.ts';
@@ -59,12 +59,12 @@ export interface FlushContext {
   readonly alertsNow: () => Batch;
   /** Set after a suppression ended: notifications before this time are repeated (`notify_after_mute`). */
   readonly remindSince?: WallMs | undefined;
-  /** This replaces the rules of `alerting/dedup` for the second receiver of an escalation. */
+  /** Chooses the alerts for the second receiver of an escalation. There are none if nothing is due. */
   readonly escalation?: (
     batch: Batch,
     entry: NflogEntry | undefined,
     integration: IntegrationConfig,
-  ) => EscalationAnswer;
+  ) => readonly FlushAlert[];
   /** The message only checks the receiver, and is about no real alert. */
   readonly isTest?: boolean;
   /** An additional text in the message. */

@@ -1,12 +1,5 @@
 /** What a replica does not know for sure must not change what people were notified of. */
-import {
-  isListed,
-  longestDelayMs,
-  type Batch,
-  type DedupAnswer,
-  type FlushAlert,
-  type NflogEntry,
-} from '@tocsin/alerting';
+import { isListed, longestDelayMs, type Batch, type FlushAlert, type NflogEntry } from '@tocsin/alerting';
 import type { WallMs } from '@tocsin/kernel';
 import { compareInstants, msOf, type AlertHash } from '@tocsin/model';
 import { isPostponed, postponedAt, statedOf } from '../alerts/postponed-timeouts.ts';
@@ -47,29 +40,19 @@ export function lackingAlerts(
 }
 
 /**
- * Replaces "all alerts resolved" if the entry of a peer lists firing alerts that this replica lacks. The peer may still
- * hold them, and its next flush then reports our ends in a true message. Returns undefined if the message must be sent.
- *
- * The peer may also be dead. So the wait ends when it has had time to learn of the ends and to flush, and before the
- * entry expires, because no end is sent without an entry.
- *
- * @param hasNews Whether the batch has an end that people were not notified of.
+ * Whether to wait for the peer that wrote the entry to send our ends. The wait is over when the peer has had time to
+ * learn of them and to flush, and before the entry expires, because no end is sent without an entry.
  */
-export function leaveEndToPeer(
+export function isPeerAwaited(
   { deadline, group, now }: FlushContext,
   batch: Batch,
-  entry: NflogEntry,
-  hasNews: boolean,
-): DedupAnswer | undefined {
-  if (lackingAlerts(batch, entry).length === 0) return undefined;
-  if (!hasNews) return { send: false, reason: 'none' };
+  entry: NflogEntry | undefined,
+): boolean {
   const since = now - PEER_LEARNS_MS - group.route.groupIntervalMs - longestDelayMs(group.route);
   const isRecent = [...batch.unsuppressed, ...batch.suppressed].some(
     ({ alert, isResolved }) => isResolved && msOf(alert.endsAt) > since,
   );
-  return isRecent && deadline() < msOf(entry.expiresAt)
-    ? { send: false, reason: 'none', isEndHeld: true }
-    : undefined;
+  return isRecent && entry !== undefined && deadline() < msOf(entry.expiresAt);
 }
 
 /**

@@ -2,7 +2,7 @@
 import {
   countdownAfterFlush,
   countdownBeforeFlush,
-  decideEscalation,
+  escalatedAlerts,
   entryKeptUntil,
   escalationRef,
   isEpisodeOver,
@@ -154,7 +154,7 @@ function sendEnds(deps: EscalateDeps, flush: FlushContext, batch: Batch): readon
 
 const contextOf = (deps: EscalateDeps, flush: FlushContext, step: EscalationStep): FlushContext => ({
   escalation: (batch, entry, integration) =>
-    decideEscalation({
+    escalatedAlerts({
       batch,
       entry,
       integration,
@@ -177,5 +177,5 @@ const dueOf = (
 ): readonly IntegrationConfig[] =>
   integrations.filter((each) => {
     const ref = escalationRef({ groupName: name, integration: each.integration, index: each.index });
-    return escalation?.(batch, log.nflog.get(group.key, ref), each).send === true;
+    return (escalation?.(batch, log.nflog.get(group.key, ref), each).length ?? 0) > 0;
   });
