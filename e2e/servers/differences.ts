@@ -1,4 +1,4 @@
-/** Where Tocsin has another verdict than Alertmanager, and why. `docs/guides/connections.md` lists the same. */
+/** Where Tocsin has another verdict than Alertmanager, and why. `docs/guides/connections.md` lists those not reached. */
 import type { Client, Verdict } from './odd-server.ts';
 
 interface Difference {

@@ -34,7 +34,6 @@ const receiverRef = v.object({ groupName: text, integration: text, index: count 
 const reason = described(text, 'Why people are notified, such as `first notification`.');
 const givenLabels = repeated('Labels of the alert: {a="b",c="d"}, or one a="b" each.');
 
-/** docs/guides/explain.md says what each verdict means. */
 const verdict = word([
   'notified',
   'partly-notified',

@@ -24,7 +24,7 @@ export interface HistoryLimits {
   readonly labelsLength: number;
 }
 
-/** Together, they allow about 25 MB. If you change them, change docs/guides/console.md. */
+/** Together, they allow about 25 MB. If you change them, change docs/reference/input-limits.md. */
 const LIMITS: HistoryLimits = {
   ageMs: 3_600_000,
   snapshots: 25_000,
