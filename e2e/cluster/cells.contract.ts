@@ -21,7 +21,7 @@ import {
 import { replicaAt } from '../support/cluster.ts';
 import { untilAllDecided } from '../support/decisions.ts';
 import { pace, stageOfTest, type Stage } from '../support/processes.ts';
-import { EXCHANGE_MS, Senders, type SentAlert, type Verdict } from '../support/senders.ts';
+import { Senders, type SentAlert, type Verdict } from '../support/senders.ts';
 import { startSink } from '../support/sink.ts';
 
 const TENANTS = Array.from({ length: 20 }, (_, index) => `t${index}`);
@@ -221,7 +221,6 @@ async function killCell(world: World): Promise<Record<'acknowledged' | 'escalate
     await fireSilenced(world, first, tenants, 'SilencedAfter');
     await endWaiting(world, waiting);
     await senders.untilNotified(escalated, LEAD);
-    await pace(EXCHANGE_MS);
     await last.start();
     await untilEven(world, 2);
   });
@@ -239,7 +238,6 @@ async function pauseCell(world: World, pauseMs: number): Promise<void> {
   const posted = TENANTS.map((tenant) => senders.fire(tenant, 'Posted'));
   await senders.underLoad(() => Promise.all([pace(pauseMs), untilFailedOver(world, tenants)]));
   await endWaiting(world, [...waiting, ...posted]);
-  await pace(EXCHANGE_MS);
   for (const { process } of last.replicas) process.signal('SIGCONT');
   await senders.underLoad(() =>
     // Balancing moves no tenant twice in an hour, so the loads may stay uneven this time.

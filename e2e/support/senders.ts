@@ -15,11 +15,6 @@ import type { Seen, SinkProcess } from './sink.ts';
 const REPEAT_MS = 60_000;
 const VALID_MS = 4 * REPEAT_MS;
 const TICK_MS = 250;
-/**
- * Behind one address, an end reaches one replica, which passes it on. A peer that flushes meanwhile can notify the alert
- * once more. That is so in any cluster, so only later messages count as outdated.
- */
-export const EXCHANGE_MS = 4_000;
 const STALL = /^ts=(\S+) .*Main thread has stalled/gm;
 
 export interface SentAlert {
@@ -161,11 +156,7 @@ export class Senders {
           ({ atMs, status }) => status === 'resolved' && atMs < (alert.endedAt ?? Infinity),
         ),
       ),
-      outdated: where((_, alert) => {
-        const messages = this.messagesOf(alert);
-        const resolvedAt = messages.find(({ status }) => status === 'resolved')?.atMs ?? Infinity;
-        return messages.some(({ atMs, status }) => status === 'firing' && atMs > resolvedAt + EXCHANGE_MS);
-      }),
+      outdated: where((letters) => letters.includes('rf')),
       notifiedThoughMuted: where((letters, { isMuted }) => isMuted && letters !== ''),
     };
   }

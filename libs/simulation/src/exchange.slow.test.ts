@@ -258,3 +258,29 @@ it('a slow replica fetches an end without waiting for its senders, so that it do
     expect(firing?.body).toContain('Storm4');
     expect(firing?.body).not.toContain(labels.alertname);
   }));
+
+it.each([
+  ['does not notify an alert again whose end a peer has just notified', [1, 0]],
+  ['still notifies an alert that fires again just after a peer has notified its end', [1, 0, 1]],
+])('a replica %s', (_, expected) =>
+  withUniverse({ topology: { alertmanagers: 2, receivers: 0 } }, async ({ alertmanagers, sink, world }) => {
+    const send = (index: number, startsAt: Date, lastsMs: number): void =>
+      void alertmanagers[index]?.post('/api/v2/alerts', [
+        { labels, startsAt, endsAt: new Date(world.clock.wall() + lastsMs) },
+      ]);
+    const startsAt = new Date(world.clock.wall());
+    await world.run(20_000);
+    // The first replica gets the alert late, so it always flushes 300 ms before the turn of the second one.
+    alertmanagers[0]?.pause();
+    send(1, startsAt, 600_000);
+    await world.run(timings.peerTimeoutMs - 300);
+    alertmanagers[0]?.resume();
+    send(0, startsAt, 600_000);
+    await world.run(timings.groupIntervalMs - 100);
+    send(0, startsAt, 0);
+    await world.run(1_500);
+    if (expected.length > 2) send(1, new Date(world.clock.wall()), 600_000);
+    await world.run(2 * timings.groupIntervalMs);
+    expect(sink.arrivals.map(({ firing }) => firing.length)).toEqual(expected);
+  }),
+);

@@ -38,6 +38,7 @@ import {
   type Timers,
   type Tracer,
 } from '@tocsin/kernel';
+import { msOf } from '@tocsin/model';
 import { sleep } from '../cancel.ts';
 import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
 import type { Stay } from '../tenants/stay.ts';
@@ -66,6 +67,8 @@ import { collectMs } from './storm.ts';
 import { claimLease, isAnyoneAbsent, waitForTurn, type Waited } from './turns.ts';
 
 const PAUSES_IN_ATTEMPT_MAX_MS = 60_000;
+/** An end that only a peer has received usually arrives here within a second. */
+const END_EXCHANGE_MS = 3_000;
 
 export interface NotifyDeps extends OutcomeDeps {
   readonly replica: string;
@@ -222,10 +225,22 @@ class NotificationRun {
     // next flush, which has its own turns. The message itself shows the current alerts (#decideNow).
     const draft = this.#draftOf(context.alertsDue());
     this.#draft = draft;
+    const waitMs = this.#waitForEndsMs(draft);
+    if (waitMs > 0) await sleep(this.#deps.timers, waitMs, context.signal);
     // The decision reads all alerts again, so in a large group it gets its own pass of the event loop.
     const { length } = context.snapshot;
     if (draft.isDue && length > SLICE_LENGTH) await nextSlice(this.#deps.timers, 'notifications', length);
     this.#advance('awaiting-turn', { isDue: draft.isDue, isAnyoneAbsent: isAnyoneAbsent(this.#deps) });
+  }
+
+  /**
+   * Behind a load balancer, the log entry of a peer's "resolved" can arrive before the end of the alert does. This
+   * replica would notify the alert as new, so it waits for the end. If none comes, the alert has fired again.
+   */
+  #waitForEndsMs({ entry, firing, isDue }: Draft): number {
+    if (!isDue || entry === undefined || this.#deps.isOwnEntry(entry)) return 0;
+    const leftMs = END_EXCHANGE_MS - Math.max(0, this.#deps.clock.wall() - msOf(entry.at));
+    return leftMs > 0 && firing.some((hash) => isListed(entry.resolved, hash)) ? leftMs : 0;
   }
 
   /** Returns a draft, and records why nothing has to be sent if that is the case. */
