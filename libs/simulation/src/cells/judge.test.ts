@@ -62,6 +62,15 @@ function judged(messages: Message[], problem: Partial<Problem> = {}, more: Parti
 const listed = (seconds: number, names: string[]): Partial<History> => ({
   listings: [{ at: seconds * S, answeredAt: seconds * S, tenant: 't1', names }],
 });
+/** The cell returns at second 20, and loses the tenant. */
+const takenAt = (seconds: number): Partial<History> => ({
+  failures: down(0).map((each) => ({ ...each, until: 20 * S })),
+  changes: [
+    { at: 0, beganAt: 0, tenant: 't1', cell: 'a', epoch: 1 },
+    { at: seconds * S, beganAt: seconds * S, tenant: 't1', cell: 'b', epoch: 2 },
+  ],
+});
+const FROM_BOTH = [FIRING, ...TWICE.slice(1).map((each) => ({ ...each, cell: 'b' }))];
 const refusals = [{ at: 100 * S, tenant: 't1', what: '503' }];
 
 it.each([
@@ -72,6 +81,7 @@ it.each([
   ['again', judged(TWICE)],
   ['again', judged(TWICE, {}, { failures: down(25) })],
   ['again', judged(TWICE, {}, { failures: down(21, 't2') })],
+  ['again', judged(FROM_BOTH, {}, takenAt(22))],
   ['a false "resolved"', judged([FIRING, message(250, 'resolved')], {}, { failures: down(200) })],
   ['silenced', judged(RIGHT, { silencedAt: 5 * S })],
   ['acknowledged', judged(ESCALATED, { acknowledgedAt: 60 * S })],
@@ -85,6 +95,7 @@ it.each([
 it.each([
   ['an alert that is notified, escalated and resolved', judged(ESCALATED, { escalates: true })],
   ['a duplicate of what was sent in the last second', judged(TWICE, {}, { failures: down(21) })],
+  ['a duplicate of what a returning cell sent in its last second', judged(FROM_BOTH, {}, takenAt(21))],
   [
     'a delay until the repeat after a failover',
     judged([message(140, 'firing'), RESOLVED], {}, { failures: down(15) }),

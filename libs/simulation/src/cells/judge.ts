@@ -77,11 +77,26 @@ export function judgeCells(
 const cutOffAt = ({ failures }: View, at: number, afterMs = HANDOVER_MS): Failure | undefined =>
   failures.find(({ from, kind, until }) => kind === 'cut-off' && from <= at && at < until + afterMs);
 
+/** A cell that returns while its tenants are being taken runs each of them until it next reads the table. */
+const isTakenOnReturn = ({ changes, failures }: View, at: number): boolean =>
+  failures.some(
+    ({ cell, kind, until }) =>
+      kind === 'down' &&
+      until <= at &&
+      changes.some(
+        (change) =>
+          change.cell !== cell &&
+          until <= change.at &&
+          change.at < until + HANDOVER_MS &&
+          Math.abs(change.at - at) <= LAST_SECOND_MS,
+      ),
+  );
+
 /** Says why a cell may not know what was accepted or sent at that time. */
 function whyUnknown(view: View, at: number | undefined): string | undefined {
   if (at === undefined) return undefined;
-  if (view.failures.some(({ from }) => from - LAST_SECOND_MS <= at && at <= from + 100))
-    return 'only the old cell had it';
+  const isLastSecond = view.failures.some(({ from }) => from - LAST_SECOND_MS <= at && at <= from + 100);
+  if (isLastSecond || isTakenOnReturn(view, at)) return 'only the old cell had it';
   return cutOffAt(view, at) && 'only one side of a cut had it';
 }
 
