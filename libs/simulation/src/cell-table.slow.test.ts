@@ -165,6 +165,35 @@ describe('a replica', () => {
       }),
   );
 
+  it('retries a tenant that cannot start with a back-off, and a drain waits until it has started', () =>
+    withCells(['t1'], async (world) => {
+      const drain = (): Promise<unknown> =>
+        world.answer(world.at(0).post('/api/v2/tocsin/cells/b/drain', {}));
+      const claim = vi
+        .spyOn(world.universe.database.rows, 'claim')
+        .mockRejectedValue(new AppError('unavailable', 'it is busy'));
+      await drain();
+      await world.run(60_000);
+      expect(claim.mock.calls.length).toBeLessThan(25);
+      expect(await drain()).toEqual({ waitingFor: ['cell a has not started tenant t1 yet'] });
+      claim.mockRestore();
+      await world.run(15_000);
+      expect(held(world)).toEqual([',t1', ',t1', '', '']);
+      expect(await drain()).toEqual({ waitingFor: [] });
+    }));
+
+  it('names a tenant that it lacks in its lease only while another cell has it', () =>
+    withCells(['t1'], async (world) => {
+      const unableAfterReload = async (cell: string): Promise<unknown> => {
+        await world.settled(Promise.all(world.replicasOf(cell).map(({ running }) => running.reload())));
+        await world.run(5_000);
+        return world.at(0).cells.overview.cells.get('a')?.replicas[0]?.unable;
+      };
+      world.files.delete('t1');
+      expect(await unableAfterReload('a')).toEqual(['t1']);
+      expect(await unableAfterReload('b')).toEqual([]);
+    }));
+
   it('does not report the missing members of another cell', () =>
     withCells(TENANTS, async (world) => {
       world.at(1).crash();

@@ -118,10 +118,19 @@ const hasStarted = ({ cells }: Overview, cell: string, tenant: Tenant): boolean 
 
 function untilEmpty(cells: Cells, name: string): readonly string[] {
   const tenants = cells.overview.cells.get(name)?.tenants ?? [];
+  if (tenants.length === 0) return untilAllStarted(cells.overview);
   const stuck = tenants.flatMap((tenant) => {
     const obstacles = obstaclesOf(cells, tenant);
     return obstacles.length === 0 ? [] : `${shownTenant(tenant)} cannot leave: ${obstacles.join(', and ')}`;
   });
   const left = `cell ${name} still has ${tenants.length} ${tenants.length === 1 ? 'tenant' : 'tenants'}`;
-  return tenants.length === 0 ? [] : [left, ...stuck.slice(0, SENTENCES_MAX)];
+  return [left, ...stuck.slice(0, SENTENCES_MAX)];
 }
+
+/** A tenant without a valid configuration would never start. */
+const untilAllStarted = ({ cells }: Overview): readonly string[] =>
+  [...cells.values()].flatMap(({ isUp, name, replicas, running, tenants }) => {
+    const skipped = new Set([...running, ...replicas.flatMap(({ unable }) => unable)]);
+    const tenant = isUp ? tenants.find((each) => !skipped.has(each)) : undefined;
+    return tenant === undefined ? [] : `cell ${name} has not started ${shownTenant(tenant)} yet`;
+  });

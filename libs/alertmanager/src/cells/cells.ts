@@ -322,7 +322,9 @@ export class Cells {
   #renew(): Promise<void> {
     const { limitBytes = Infinity, usedBytes = 0 } = this.#parts.alertMemory ?? {};
     const tenants = this.#core?.tenants;
-    const placed = [...this.table.tenants.keys()];
+    // The row of a deleted tenant stays, because its state needs the epoch if it comes back. No cell reports its size.
+    const reported = this.#leases.all.cells.flatMap(({ sizes }) => sizes.map(({ tenant }) => tenant));
+    const inUse = [...new Set([...(tenants?.names ?? []), ...reported])];
     const ids = { cell: this.name, processId: this.#processId };
     return this.#leases.renew(
       {
@@ -330,7 +332,7 @@ export class Cells {
         address: this.#given.address(),
         isTaking: this.#canTake,
         freeBytes: Math.min(Math.max(0, MEMORY_SHARE * limitBytes - usedBytes), Number.MAX_SAFE_INTEGER),
-        unable: tenants === undefined ? [] : placed.filter((tenant) => !tenants.canRun(tenant)),
+        unable: tenants === undefined ? [] : inUse.filter((tenant) => !tenants.canRun(tenant)),
         released: this.own.released,
       },
       this.#isReady ? { ...ids, ...this.own.report(this.overview) } : undefined,

@@ -6,12 +6,15 @@
  */
 import type { CellLease, Overview } from '@tocsin/alerting';
 import type { AlertmanagerCore, AlertmanagerParts } from '@tocsin/alertmanager-core';
-import { messageOf, withTimeout, type StateStore } from '@tocsin/kernel';
+import { backOffMs, messageOf, withTimeout, type MonoMs, type StateStore } from '@tocsin/kernel';
 import type { Placement, Tenant } from '@tocsin/model';
 import type { CellRows } from './cell-rows.ts';
 
 /** A moving tenant waits this long for the requests that it has begun. */
 const REQUESTS_WAIT_MS = 2_000;
+const RETRY_FIRST_MS = 500;
+/** A tenant that has not started is not notified, so the retries must not become rare. */
+const RETRY_MAX_MS = 10_000;
 
 interface Table {
   readonly name: string;
@@ -32,7 +35,7 @@ export class OwnTenants {
   readonly #requests = new Map<Promise<unknown>, Tenant>();
   readonly #waiting = new Set<() => void>();
   /** These could not be started, which was logged. */
-  readonly #failing = new Set<Tenant>();
+  readonly #failing = new Map<Tenant, { readonly count: number; readonly retryAt: MonoMs }>();
   #core: AlertmanagerCore | undefined;
 
   constructor(parts: AlertmanagerParts, rows: CellRows, table: Table) {
@@ -115,8 +118,9 @@ export class OwnTenants {
         ? this.runs(tenant) && (isRunning || !core.tenants.canRun(tenant))
         : this.#stopped.has(tenant);
       if (isSettled) continue;
-      if (this.#isWanted(tenant)) this.#stopped.delete(tenant);
-      if (!this.#settling.has(tenant))
+      (this.#isWanted(tenant) ? this.#stopped : this.#failing).delete(tenant);
+      const retryAt = this.#failing.get(tenant)?.retryAt ?? -Infinity;
+      if (!this.#settling.has(tenant) && retryAt <= this.#parts.clock.mono())
         this.#settling.set(
           tenant,
           this.#settle(core, tenant, isRunning).finally(() => {
@@ -140,7 +144,7 @@ export class OwnTenants {
 
   /** Never rejects. */
   async #settle({ tenants }: AlertmanagerCore, tenant: Tenant, isRunning: boolean): Promise<void> {
-    const { logger, store, timers } = this.#parts;
+    const { clock, logger, store, timers } = this.#parts;
     try {
       if (!this.runs(tenant)) {
         const requests = [...this.#requests].flatMap(([request, name]) => (name === tenant ? [request] : []));
@@ -166,7 +170,8 @@ export class OwnTenants {
       if (tenants.find(tenant)?.isHosted === true)
         logger.info('Tenant has come to this cell', { tenant, epoch: placement.epoch });
     } catch (error) {
-      if (!this.#failing.has(tenant))
+      const count = this.#failing.get(tenant)?.count ?? 0;
+      if (count === 0)
         logger.error(
           'Cannot read the state of a tenant, so it is not notified; trying again. Check the database',
           {
@@ -174,7 +179,8 @@ export class OwnTenants {
             err: messageOf(error),
           },
         );
-      this.#failing.add(tenant);
+      const retryAt = clock.mono() + backOffMs(count, RETRY_FIRST_MS, RETRY_MAX_MS);
+      this.#failing.set(tenant, { count: count + 1, retryAt });
     } finally {
       this.#arrived.delete(tenant);
     }
