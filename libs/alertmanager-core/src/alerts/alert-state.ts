@@ -240,12 +240,3 @@ export function worthStoring(
   const leadMs = msOf(stored.endsAt) - msOf(stored.updatedAt);
   return msOf(stored.endsAt) - now <= leadMs / 2 ? 'sometime' : undefined;
 }
-
-/**
- * Makes sure that a later message of a sender has a later timestamp. If the clock was set back, a resolved
- * alert would otherwise be ignored, and the store would refuse its row.
- */
-export function stampedAfter(before: Alert, incoming: Alert): Alert {
-  if (compareInstants(incoming.updatedAt, before.updatedAt) >= 0) return incoming;
-  return { ...incoming, updatedAt: addMs(before.updatedAt, 1e-6) };
-}

@@ -9,13 +9,13 @@ import {
   earlyRefusalOf,
   intakeAlert,
   isEndedBySender,
-  mergeAlert,
   type IntakeOptions,
   type RawAlert,
 } from '@tocsin/alerting';
 import { AppError, type GroupCommitter, type MonoMs, type Seams, type WallMs } from '@tocsin/kernel';
 import {
   LabelSet,
+  isHeldInOutage,
   isResolvedAt,
   msOf,
   type Alert,
@@ -26,7 +26,7 @@ import {
 } from '@tocsin/model';
 import { isWellFormed } from '@tocsin/wire';
 import { AlertIndex } from './alert-index.ts';
-import { afterDowntime, stampedAfter, type RestoredAlert } from './alert-state.ts';
+import { afterDowntime, type RestoredAlert } from './alert-state.ts';
 import { AlertTexts, type KnownText } from './alert-texts.ts';
 import { AlertWriter } from './alert-writer.ts';
 import type { AlertnameLimit } from './alertname-limit.ts';
@@ -37,7 +37,7 @@ import { Held, type HeldAlert } from './held-alert.ts';
 import type { Report } from '../hooks.ts';
 import { alertnameOf, bytesOfAlert, type LeftOut, type MemoryAccount } from '../memory/alert-memory.ts';
 import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
-import { OutageCopies } from './outage-copies.ts';
+import { mergeMessage } from './merge.ts';
 import { PeerCopies } from './peer-copies.ts';
 import { isPostponed, PostponedTimeouts } from './postponed-timeouts.ts';
 import type { RefusedAlerts } from './refused-alerts.ts';
@@ -116,7 +116,6 @@ export class AlertStore {
   readonly #deps: Deps;
   readonly #held = new Map<Fingerprint, Held>();
   readonly #index = new AlertIndex<Held>();
-  readonly #outageCopies = new OutageCopies();
   #partialUntil: MonoMs = -Infinity;
 
   constructor(deps: Deps) {
@@ -262,7 +261,7 @@ export class AlertStore {
         continue;
       }
       try {
-        const alert = this.#store(intakeAlert(raw, options), raw, sender, now);
+        const alert = this.#store(raw, sender, options);
         if (isResolvedAt(alert, now)) resolved++;
         else firing++;
       } catch (error) {
@@ -286,32 +285,22 @@ export class AlertStore {
     this.#deps.memory.charge(alertnameOf(held.alert), held.pool, held.bytes);
   }
 
-  #store(written: Alert, { known, sentAt }: PostedAlert, sender: string, now: WallMs): Alert {
-    let held = known?.held instanceof Held ? known.held : this.#held.get(written.labels.fingerprint);
-    const posted = sentAt === undefined ? written : sinceReceipt(written, sentAt, held?.alert);
-    // After a pause, requests are old, which looks like a clock that is behind.
-    if (this.timeouts.recoveryMs === 0) {
-      if (sentAt !== undefined) this.wrongSenders.onScheduler(sender, written, sentAt);
-      else if (held !== undefined) this.wrongSenders.onRepeat(sender, posted, held);
-    }
-    if (held !== undefined && this.#outageCopies.isOutdated(posted, held)) return held.alert;
+  /** Validates, merges, stores and dispatches one alert. Throws AppError `invalid` or `limit`. */
+  #store(raw: PostedAlert, sender: string, options: IntakeOptions): Alert {
+    const { known, sentAt } = raw;
+    const { now } = options;
+    const written = intakeAlert(raw, options);
+    const old = known?.held instanceof Held ? known.held : this.#held.get(written.labels.fingerprint);
+    const posted = sentAt === undefined ? written : sinceReceipt(written, sentAt, old?.alert);
+    this.#observe(sender, posted, sentAt, old);
+
+    const alert = old === undefined ? posted : mergeMessage(old.alert, posted, now);
+    if (alert === old?.alert) return alert;
     // The sender gets no error. To it, the alert looks accepted.
-    if (!this.#deps.limit.admits(posted, held !== undefined, now)) return posted;
-    const isNew = held === undefined;
-    let isChange = true;
-    if (held === undefined) held = this.#add(posted, sender, known !== undefined);
-    else {
-      const before = held.alert;
-      this.restored.confirm(before);
-      held.isEndGuessed = false;
-      held.alert = mergeAlert(before, stampedAfter(before, posted), now);
-      this.#chargeChange(held, before);
-      held.resendMs = Math.max(0, now - msOf(before.updatedAt));
-      isChange =
-        this.#explainChange(before, held.alert, now) ||
-        isEndedBySender(before) !== isEndedBySender(held.alert);
-    }
-    if (isChange) {
+    if (!this.#deps.limit.admits(alert, old !== undefined, now)) return alert;
+
+    const held = old ?? this.#add(alert, sender, known !== undefined);
+    if (old === undefined || this.#replace(old, alert, now)) {
       held.changedAt = Math.max(this.#deps.changeTime(), held.changedAt + 1);
       this.#deps.onChange(held.alert);
     }
@@ -320,8 +309,29 @@ export class AlertStore {
       this.texts.keep(known, held);
     }
     this.writer.storeIfWorth(held, now);
-    this.#dispatch(held, isNew);
+
+    this.#dispatch(held, old === undefined);
     return held.alert;
+  }
+
+  /** Notes what a message says about its sender. It changes no alert. */
+  #observe(sender: string, posted: Alert, sentAt: Instant | undefined, held: Held | undefined): void {
+    if (held !== undefined && isHeldInOutage(posted)) held.copiesUntil = msOf(posted.endsAt);
+    // After a pause, requests are old, which looks like a clock that is behind.
+    if (this.timeouts.recoveryMs > 0) return;
+    if (sentAt !== undefined) this.wrongSenders.onScheduler(sender, posted, sentAt);
+    else if (held !== undefined) this.wrongSenders.onRepeat(sender, posted, held);
+  }
+
+  /** Stores what a sender has said about a held alert. Returns false if it was only sent again. */
+  #replace(held: Held, alert: Alert, now: WallMs): boolean {
+    const before = held.alert;
+    this.restored.confirm(before);
+    held.isEndGuessed = false;
+    held.resendMs = Math.max(0, now - msOf(before.updatedAt));
+    held.alert = alert;
+    this.#chargeChange(held, before);
+    return this.#explainChange(before, held.alert, now) || isEndedBySender(before) !== isEndedBySender(alert);
   }
 
   /** A group needs several times the memory of an alert, so a reserve also pays for the groups of its alerts. */
@@ -471,7 +481,7 @@ export class AlertStore {
     for (const held of this.#held.values()) {
       const { fingerprint } = held.alert.labels;
       if (!isResolvedAt(held.alert, now) || isNeeded(fingerprint)) continue;
-      if (this.#outageCopies.areExpected(held, now)) continue;
+      if (now < held.copiesUntil) continue;
       this.#held.delete(fingerprint);
       this.writer.forget(held);
       this.restored.confirm(held.alert);

@@ -1,3 +1,4 @@
+import type { WallMs } from '@tocsin/kernel';
 import type { Alert } from '@tocsin/model';
 import type { KnownText } from './alert-texts.ts';
 import type { HeldCopy } from '../replication/alert-copy.ts';
@@ -21,6 +22,8 @@ export class Held implements HeldAlert, HeldCopy {
   isStoredOver = false;
   isEndGuessed = false;
   resendMs = 0;
+  /** Until then, a scheduler may send outdated copies. An ended alert stays in memory to recognise them. */
+  copiesUntil: WallMs = 0;
   isSuppressed: boolean | undefined = undefined;
   /** The text that its sender uses for its labels. */
   known: KnownText | undefined = undefined;
