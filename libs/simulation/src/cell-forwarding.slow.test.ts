@@ -295,7 +295,7 @@ receivers: [{name: chat, slack_configs: [{api_url: 'http://chat/', text: '<{{ .A
       const topology = { ...usual.topology, alertmanagers: 2, cells: ['a', 'b'], isStoreShared: true };
       const played = await play({ ...usual, topology }, 3);
       expect(played.messages).not.toEqual([]);
-      expect(judge({ ...played.story, replicas: 1 }, played.messages)).toEqual([]);
+      expect(judge(played).violations).toEqual([]);
     }));
 });
 

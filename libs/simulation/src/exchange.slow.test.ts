@@ -10,7 +10,7 @@ import { timings } from './timings.ts';
 import type { SetUp } from './world/alertmanager-process.ts';
 import { withoutRealWorld } from './world/real-world.ts';
 import { Universe, type Topology } from './world/universe.ts';
-import type { Trouble } from './workload.ts';
+import { seriesOf, type Trouble } from './workload.ts';
 
 const labels = { alertname: 'DiskFull', instance: 'host-1' };
 /** Time until all replicas are ready. */
@@ -124,15 +124,13 @@ it('replicas exchange no alerts if all senders reach all of them', () => {
     until: 200_000,
     fingerprint: '',
   }));
-  return withUniverse(
-    { topology: { prometheus: 'discovery', schedulers: 2 }, troubles },
-    async (universe) => {
-      await universe.world.run(100_000);
-      expect((await listed(universe))[2]).toBeGreaterThan(20);
-      await universe.world.run(200_000);
-      expect(exchanged(universe, 'sent')).toEqual([0, 0, 0]);
-    },
-  );
+  return withUniverse({ topology: { schedulers: 2 }, troubles }, async (universe) => {
+    universe.prometheus.start({ series: troubles.map(seriesOf), targets: 'all', hasTwin: true });
+    await universe.world.run(100_000);
+    expect((await listed(universe))[2]).toBe(20);
+    await universe.world.run(200_000);
+    expect(exchanged(universe, 'sent')).toEqual([0, 0, 0]);
+  });
 });
 
 it('no alerts are exchanged if others could read or forge the messages between replicas', () =>

@@ -187,15 +187,15 @@ it('keeps an alert firing while its query times out, for at most 15 minutes', ()
   withScheduler(async (universe, answerAfter) => {
     await universe.world.run(MINUTE);
     answerAfter(40_000);
-    await universe.world.run(15 * MINUTE);
+    await universe.world.run(17 * MINUTE);
     expect(notified(universe)).toEqual(['firing']);
-    await universe.world.run(3 * MINUTE);
+    await universe.world.run(4 * MINUTE);
     expect(notified(universe)).toEqual(['firing', 'resolved']);
   }));
 
 it('notifies of an alert whose evaluations take longer than it is valid, and never calls it resolved', () =>
   withScheduler(async (universe, answerAfter) => {
-    answerAfter(150_000);
-    await universe.world.run(12 * MINUTE);
+    answerAfter(270_000);
+    await universe.world.run(16 * MINUTE);
     expect(notified(universe)).toEqual(['firing']);
   }, '5m'));

@@ -11,6 +11,7 @@ export type FaultKind =
   | 'crash'
   | 'restart'
   | 'pause'
+  /** Only the worker thread pauses. */
   | 'stall'
   /** One pause of a process that gets too little CPU. */
   | 'starvation'
@@ -24,6 +25,8 @@ export type FaultKind =
   | 'sink'
   /** The destination is unreachable. */
   | 'unreachable'
+  /** The destination does not answer one replica. */
+  | 'hang'
   | 'disk'
   | 'database'
   | 'answers'
@@ -38,6 +41,13 @@ export interface Fault {
   readonly until: number;
   /** Affected processes. */
   readonly nodes: readonly string[];
+  /** The other side of a partition. */
+  readonly others?: readonly string[];
+  readonly losesDisk?: boolean;
+  /** How long a slow destination takes. */
+  readonly answerMs?: number;
+  /** A destination that works again is tried within this time. If it is missing, that may take until the next flush. */
+  readonly recoveryMs?: number;
   readonly text: string;
   readonly begin: (universe: Universe) => void;
   readonly end: (universe: Universe) => void;
@@ -58,6 +68,7 @@ export const crash = (node: string, at: number, downMs: number): Fault => ({
 /** Like a pod that is replaced by one with the same name: its disk is empty. */
 export const replace = (node: string, at: number, downMs: number): Fault => ({
   ...crash(node, at, downMs),
+  losesDisk: true,
   text: `kill -9 of ${node} for ${downMs} ms, and its disk is lost`,
   begin: (universe) => {
     universe.named(node).crash();
@@ -68,6 +79,7 @@ export const replace = (node: string, at: number, downMs: number): Fault => ({
 /** Like a rolling update: the process stops gracefully, and its successor only has the same name. */
 export const succeed = (node: string, at: number, downMs: number): Fault => ({
   ...restart(node, at, downMs),
+  losesDisk: true,
   text: `${node} is stopped, and an empty one starts ${downMs} ms later`,
   begin: (universe) => {
     const process = universe.named(node);
@@ -135,7 +147,7 @@ export const pause = (node: string, at: number, forMs: number): Fault => ({
 });
 
 export const stall = (node: string, thread: 'main' | 'worker', at: number, forMs: number): Fault => ({
-  kind: 'stall',
+  kind: thread === 'main' ? 'pause' : 'stall',
   at,
   until: at + forMs,
   nodes: [node],
@@ -217,6 +229,7 @@ export const partition = (
   at,
   until: at + forMs,
   nodes: left,
+  others: right,
   text: `${isOneWay ? 'one-way cut' : 'partition'} ${left.join(',')} | ${right.join(',')} for ${forMs} ms`,
   begin: (universe) => {
     const address = (name: string): string => universe.named(name).address;
@@ -297,6 +310,17 @@ export const sinkFault = (mode: SinkMode, at: number, forMs: number): Fault => (
   end: (universe) => void (universe.sink.mode = 'works'),
 });
 
+/** Only the requests of this replica hang, so it needs its receivers in its own process. */
+export const hang = (node: string, at: number, forMs: number): Fault => ({
+  kind: 'hang',
+  at,
+  until: at + forMs,
+  nodes: [node],
+  text: `the requests of ${node} hang for ${forMs} ms`,
+  begin: (universe) => void universe.sink.hangsFor.add(universe.named(node).address),
+  end: (universe) => void universe.sink.hangsFor.delete(universe.named(node).address),
+});
+
 /** `away` refuses connections and loses the heartbeats. `hangs` never answers. */
 export const busFault = (state: 'away' | 'hangs', at: number, forMs: number): Fault => ({
   kind: 'bus',
@@ -317,6 +341,7 @@ export const slowSink = (answerMs: number, at: number, forMs: number): Fault => 
   at,
   until: at + forMs,
   nodes: [],
+  answerMs,
   text: `the webhook answers after ${answerMs} ms for ${forMs} ms`,
   begin: (universe) => void (universe.sink.answerMs = answerMs),
   end: (universe) => void (universe.sink.answerMs = QUICK_MS),

@@ -7,7 +7,7 @@ import { parseArgs } from 'node:util';
 import { nightly } from './nightly.ts';
 import { run, runTwice, type AnyScenario, type RunReport } from './run.ts';
 import { scenarios } from './scenarios/scenarios.ts';
-import { addTo, textOf, type Tally } from './tally.ts';
+import { addTo, idleMechanismsText, textOf, type Tally } from './tally.ts';
 import { timeline } from './timeline.ts';
 
 const { values } = parseArgs({
@@ -48,6 +48,7 @@ const tally: Tally = new Map();
 const isWhole = values.nightly ? await nightly(values.scenario, minutes, tally) : await play();
 // In a nightly run, the parent process prints the totals.
 if (process.send === undefined) process.stdout.write(textOf(tally));
+if (values.nightly) process.stdout.write(idleMechanismsText(tally));
 process.exitCode = isWhole && [...tally.values()].every(({ red }) => red.length === 0) ? 0 : 1;
 process.disconnect?.();
 
@@ -59,7 +60,7 @@ async function play(): Promise<boolean> {
     const report = await (values.twice ? runTwice : run)(scenario, seed);
     if (values.trace) process.stdout.write(`${timeline(report.lines, report.nodes)}\n`);
     process.stdout.write(violationTexts(report));
-    const { violations, notifications, excused, simulatedMs } = report;
+    const { violations, mechanisms, notifications, excused, simulatedMs } = report;
     const result = {
       scenario: scenario.name,
       seed,
@@ -67,6 +68,7 @@ async function play(): Promise<boolean> {
       notifications,
       excused: excused.length,
       simulatedMs,
+      mechanisms,
       tookMs: performance.now() - startedAt,
     };
     addTo(tally, result);

@@ -7,26 +7,24 @@
 import { seededRandom, type Random } from '@tocsin/kernel';
 import { judgeCells } from './cells/judge.ts';
 import { CellStage, type StageOptions } from './cells/stage.ts';
-import { atLeastOnce } from './checkers/at-least-once.ts';
 import { bounded } from './checkers/bounded.ts';
 import type { Checker, Evidence, PlannedSilence, Violation } from './checkers/checker.ts';
 import { converged } from './checkers/converged.ts';
 import { counted } from './checkers/counted.ts';
-import { exactlyOnce, excuse, duplicatesIn } from './checkers/exactly-once.ts';
-import { informed } from './checkers/informed.ts';
 import { inhibited } from './checkers/inhibited.ts';
-import { latestStart } from './checkers/latest-start.ts';
 import { watchTraffic } from './checkers/quiet-again.ts';
 import { watchProblems } from './checkers/shown.ts';
 import { silenceObeyed } from './checkers/silence-obeyed.ts';
 import { stormBound } from './checkers/storm-bound.ts';
 import { pick, schedule, type Fault } from './faults.ts';
+import { checkGuarantee } from './guarantee/guarantee.ts';
+import { mechanismsIn } from './mechanisms.ts';
 import { judge } from './person/person.ts';
 import { play, type Script } from './person/play.ts';
 import { compareWithoutRemedies } from './person/remedies.ts';
+import { startTroubles } from './troubles-story.ts';
 import { troublesFrom } from './workload.ts';
 import { withoutRealWorld } from './world/real-world.ts';
-import type { Sabotage } from './world/sabotage.ts';
 import type { TraceLine } from './world/trace.ts';
 import { Universe, type Topology } from './world/universe.ts';
 
@@ -37,7 +35,7 @@ interface Named {
   readonly isOnlyNightly: boolean;
 }
 
-/** The model of the person judges such a scenario, instead of the other checkers. */
+/** People silence, acknowledge and resend in such a scenario. Only the guarantee and `person.ts` judge it. */
 export interface PersonScenario extends Named {
   script(random: Random): Script;
   /** The world is also compared with one that lacks `resolve_delay` and `storm_digest`. */
@@ -70,6 +68,7 @@ export interface Plan {
   readonly skewMs?: ReadonlyMap<string, number>;
   /** Maximum delay of messages between the threads of an alertmanager. */
   readonly portDelayMs?: number;
+  /** A silence may take this much longer to hold. */
   readonly slackMs?: number;
   /** Whether the silence is expired early, through another alertmanager than the one that created it. */
   readonly isSilenceExpired?: boolean;
@@ -84,6 +83,8 @@ export interface RunReport {
   readonly notifications: number;
   /** Reasons of acceptable duplicates, or what `compareWithoutRemedies` or `judgeCells` excuses. */
   readonly excused: readonly string[];
+  /** The names of the mechanisms that have acted. */
+  readonly mechanisms: readonly string[];
   readonly hash: string;
   readonly lines: readonly TraceLine[];
   readonly nodes: readonly string[];
@@ -91,32 +92,17 @@ export interface RunReport {
   readonly replay: string;
 }
 
-interface RunOptions {
-  readonly sabotage?: Sabotage;
-}
-
 const LENGTH_MS = 8 * 60_000;
 /** Time without faults at the end, for two push/pulls and all notifications that are still due. */
 const QUIET_MS = 150_000;
-export const SIMULATED_MS: number = LENGTH_MS + QUIET_MS;
+const SIMULATED_MS = LENGTH_MS + QUIET_MS;
 
-const checkers: readonly Checker[] = [
-  atLeastOnce,
-  exactlyOnce,
-  stormBound,
-  converged,
-  silenceObeyed,
-  bounded,
-  informed,
-  counted,
-  inhibited,
-  latestStart,
-];
+const checkers: readonly Checker[] = [stormBound, converged, silenceObeyed, bounded, counted, inhibited];
 
-export function run(scenario: AnyScenario, seed: number, options: RunOptions = {}): Promise<RunReport> {
+export function run(scenario: AnyScenario, seed: number): Promise<RunReport> {
   return withoutRealWorld(() => {
     if ('stage' in scenario) return runInCells(scenario, seed);
-    return 'script' in scenario ? runForPerson(scenario, seed, options) : runInside(scenario, seed, options);
+    return 'script' in scenario ? runForPerson(scenario, seed) : runInside(scenario, seed);
   });
 }
 
@@ -135,47 +121,45 @@ async function runInCells(scenario: CellScenario, seed: number): Promise<RunRepo
   };
 }
 
-async function runForPerson(
-  scenario: PersonScenario,
-  seed: number,
-  { sabotage }: RunOptions,
-): Promise<RunReport> {
+async function runForPerson(scenario: PersonScenario, seed: number): Promise<RunReport> {
   const script = scenario.script(seededRandom(`${scenario.name} ${seed}`));
-  const played = await play(script, seed, sabotage);
-  const { universe, story, messages } = played;
-  const violations = [...judge(story, messages), ...failedFeatures(universe)];
+  const played = await play(script, seed);
+  const { universe, messages } = played;
+  const verdict = judge(played);
+  const violations = [...verdict.violations, ...failedFeatures(universe)];
   const compared =
     scenario.isCompared === true ? await compareWithoutRemedies(script, seed, played) : undefined;
   violations.push(...(compared?.violations ?? []));
-  const excused = compared?.excused ?? [];
+  const excused = [...verdict.excused, ...(compared?.excused ?? [])];
   return { ...reportOf(scenario, seed, universe), violations, notifications: messages.length, excused };
 }
 
-/** C19: No feature throws. The alertmanager contains such errors, so a run would not show them otherwise. */
+/** No feature throws. The alertmanager contains such errors, so a run would not show them otherwise. */
 const failedFeatures = ({ trace }: Universe): Violation[] =>
   trace.lines
     .filter(({ text }) => text.startsWith('ERROR A feature failed'))
-    .map(({ at, node, text }) => ({ claim: 'C19', at, what: `${node}: ${text}` }));
+    .map(({ at, node, text }) => ({ claim: 'no feature throws', at, what: `${node}: ${text}` }));
 
 const reportOf = (
   { name }: Named,
   seed: number,
-  { processes, trace, world }: Universe,
+  universe: Universe,
 ): Omit<RunReport, 'violations' | 'notifications' | 'excused'> => ({
   scenario: name,
   seed,
-  simulatedMs: world.now,
-  hash: trace.hash,
-  lines: trace.lines,
-  nodes: processes.map((process) => process.name),
+  simulatedMs: universe.world.now,
+  mechanisms: mechanismsIn(universe),
+  hash: universe.trace.hash,
+  lines: universe.trace.lines,
+  nodes: universe.processes.map((process) => process.name),
   replay: `npm run sim -- --scenario ${name} --seed ${seed} --trace`,
 });
 
-async function runInside(scenario: Scenario, seed: number, { sabotage }: RunOptions): Promise<RunReport> {
+async function runInside(scenario: Scenario, seed: number): Promise<RunReport> {
   const random = seededRandom(`${scenario.name} ${seed}`);
   const topology = scenario.topology(random.fork('topology'));
   const troubles = troublesFrom(random.fork('workload'), LENGTH_MS, topology.instances ?? 3);
-  const universe = new Universe({ seed, topology, troubles, sabotage });
+  const universe = new Universe({ seed, topology, troubles });
   const names = (processes: readonly { readonly name: string }[]): string[] =>
     processes.map(({ name }) => name);
   const nodes = {
@@ -187,7 +171,7 @@ async function runInside(scenario: Scenario, seed: number, { sabotage }: RunOpti
   apply(universe, plan);
   const silences = plannedSilences(random.fork('silences'), nodes, plan.isSilenceExpired === true);
   for (const silence of silences) universe.world.at(silence.at, () => post(universe, silence));
-  if (sabotage === 'real-chance') universe.trace.add('', `planted: ${unseeded++}`);
+  const storyOfRun = startTroubles(universe, topology, troubles, random.fork('prometheus'));
   const shown = watchProblems(universe, SIMULATED_MS);
   const quietAgain = watchTraffic(universe, SIMULATED_MS);
   universe.start();
@@ -200,18 +184,16 @@ async function runInside(scenario: Scenario, seed: number, { sabotage }: RunOpti
     slackMs: plan.slackMs ?? 0,
     lengthMs: SIMULATED_MS,
   };
-  const violations = failedFeatures(universe);
+  const verdict = checkGuarantee(storyOfRun(plan, silences));
+  const violations = [...verdict.violations, ...failedFeatures(universe)];
   for (const check of [...checkers, shown, quietAgain]) violations.push(...(await check(evidence)));
   return {
     ...reportOf(scenario, seed, universe),
     violations,
     notifications: universe.sink.arrivals.length,
-    excused: duplicatesIn(universe.sink.arrivals).flatMap((each) => excuse(evidence, each) ?? []),
+    excused: verdict.excused,
   };
 }
-
-/** Only used by a planted bug, which counts runs. */
-let unseeded = 0;
 
 function apply(universe: Universe, plan: Plan): void {
   schedule(universe, plan.faults);
@@ -270,14 +252,10 @@ function expire(universe: Universe, silence: PlannedSilence, id: string): void {
   });
 }
 
-/** C8: the same seed gives the same trace. */
-export async function runTwice(
-  scenario: AnyScenario,
-  seed: number,
-  options: RunOptions = {},
-): Promise<RunReport> {
-  const first = await run(scenario, seed, options);
-  const second = await run(scenario, seed, options);
+/** The same seed gives the same trace. */
+export async function runTwice(scenario: AnyScenario, seed: number): Promise<RunReport> {
+  const first = await run(scenario, seed);
+  const second = await run(scenario, seed);
   if (first.hash === second.hash) return first;
   const at = first.lines.findIndex((line, index) => {
     const other = second.lines[index];
@@ -286,5 +264,8 @@ export async function runTwice(
     );
   });
   const what = `the same seed gave two traces; they part at line ${at}: ${first.lines[at]?.text ?? 'end'} / ${second.lines[at]?.text ?? 'end'}`;
-  return { ...first, violations: [...first.violations, { claim: 'C8', at: first.lines[at]?.at ?? 0, what }] };
+  return {
+    ...first,
+    violations: [...first.violations, { claim: 'same seed, same trace', at: first.lines[at]?.at ?? 0, what }],
+  };
 }

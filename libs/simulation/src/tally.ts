@@ -1,4 +1,5 @@
 /** Counts the runs of each scenario, and lists the failed ones. */
+import { MECHANISM_NAMES } from './mechanisms.ts';
 
 export interface RunResult {
   readonly scenario: string;
@@ -8,6 +9,7 @@ export interface RunResult {
   readonly excused: number;
   readonly simulatedMs: number;
   readonly tookMs: number;
+  readonly mechanisms: readonly string[];
 }
 
 interface Total {
@@ -17,6 +19,7 @@ interface Total {
   simulatedMs: number;
   tookMs: number;
   readonly red: number[];
+  readonly mechanisms: Set<string>;
 }
 
 /** By name of the scenario. */
@@ -31,6 +34,7 @@ export function addTo(tally: Tally, result: RunResult): void {
     simulatedMs: 0,
     tookMs: 0,
     red: [],
+    mechanisms: new Set<string>(),
   };
   tally.set(scenario, total);
   total.seeds += 1;
@@ -39,6 +43,16 @@ export function addTo(tally: Tally, result: RunResult): void {
   total.simulatedMs += simulatedMs;
   total.tookMs += tookMs;
   if (isRed) total.red.push(seed);
+  for (const name of result.mechanisms) total.mechanisms.add(name);
+}
+
+export function idleMechanismsText(tally: Tally): string {
+  const idle = MECHANISM_NAMES.filter(
+    (name) => ![...tally.values()].some(({ mechanisms }) => mechanisms.has(name)),
+  );
+  return idle.length === 0
+    ? 'Every mechanism has acted\n'
+    : idle.map((name) => `Never acted: ${name}\n`).join('');
 }
 
 export function textOf(tally: Tally): string {

@@ -1,10 +1,10 @@
 /**
- * The intervals have the usual proportions but are shorter, so that a run of a few minutes covers many of
- * them.
+ * Senders have the timings of Prometheus. The timers of groups have the usual proportions but are shorter, so that a
+ * run of a few minutes covers many of them.
  */
 export const timings = {
   evaluationMs: 10_000,
-  resendMs: 20_000,
+  resendMs: 60_000,
   groupWaitMs: 5_000,
   groupIntervalMs: 60_000,
   repeatIntervalMs: 300_000,

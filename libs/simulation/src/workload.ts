@@ -6,6 +6,7 @@
  */
 import type { Random } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
+import type { Series } from './world/prometheus.ts';
 import type { WebAnswer, WebRequest } from './world/virtual-http.ts';
 
 export interface Trouble {
@@ -33,7 +34,8 @@ export function troublesFrom(random: Random, lengthMs: number, instancesMax: num
       const severity = random.below(3) === 0 ? 'page' : 'note';
       let from = 15_000 + random.below(Math.floor(lengthMs / 2));
       while (from < lengthMs - 60_000) {
-        const until = from + 40_000 + random.below(lengthMs / 2);
+        // Some problems last for longer than `repeat_interval`.
+        const until = random.below(5) === 0 ? Infinity : from + 40_000 + random.below(lengthMs / 2);
         const labels = { alertname: kind, instance: `host-${index}`, kind, severity };
         const { fingerprint } = LabelSet.of(Object.entries(labels));
         troubles.push({ kind, instance: labels.instance, severity, from, until, fingerprint });
@@ -42,6 +44,33 @@ export function troublesFrom(random: Random, lengthMs: number, instancesMax: num
     }
   }
   return troubles;
+}
+
+export const seriesOf = ({ kind, instance, severity, from, until }: Trouble): Series => ({
+  labels: { alertname: kind, instance, kind, severity },
+  episodes: [{ from, until }],
+});
+
+const always = (alertname: string, from: number): Series => ({
+  labels: { alertname, instance: 'host-9' },
+  episodes: [{ from, until: Infinity }],
+});
+export const HEARTBEAT: Series = { timesOut: true, ...always('Watchdog', 25_000) };
+/** The cause always inhibits the symptom. They arrive in different requests. */
+export const CAUSE: Series = always('Cause', 25_000);
+export const SYMPTOM: Series = always('Symptom', 35_000);
+export const INHIBIT_RULES: string = `
+inhibit_rules:
+  - source_matchers: ['alertname="Cause"']
+    target_matchers: ['alertname="Symptom"']
+    equal: [instance]
+`;
+
+/** Its sender stops repeating it early enough for a timeout within the run. */
+export function vanishingFrom(random: Random): Series {
+  const from = 25_000 + random.below(60_000);
+  const episodes = [{ from, until: from + 1 + random.below(130_000) }];
+  return { labels: { alertname: 'Vanishing', instance: 'host-8' }, episodes, timesOut: true };
 }
 
 export const RULES: string = `groups:

@@ -3,8 +3,8 @@
  *
  * Judges a world with cells by what senders, receivers and people have seen:
  *
- *   C21  What a cell has accepted is notified, escalated and resolved in time, and once. No message or list is false
- *        or outdated, silences and acknowledgements hold, and requests only fail during a failover or a move.
+ * What a cell has accepted is notified, escalated and resolved in time, and once. No message or list is false
+ * or outdated, silences and acknowledgements hold, and requests only fail during a failover or a move.
  *
  * Each excuse is one of the limits that the page about cells states, and applies only to the tenants of the cell that
  * has failed. Like the model of the person, the judge imports no code of the product.
@@ -66,7 +66,8 @@ export function judgeCells(
       ? [refusals]
       : [refusals, missingMessages, duplicates, falseMessages, formerOwners, falseListings];
     for (const { at, excuse, what } of checks.flatMap((check) => [...check(view)]))
-      if (excuse === undefined) violations.push({ claim: 'C21', at, what: `tenant "${tenant}": ${what}` });
+      if (excuse === undefined)
+        violations.push({ claim: 'cells keep their promise', at, what: `tenant "${tenant}": ${what}` });
       else excused.push(excuse);
   }
   return { violations: violations.toSorted((left, right) => left.at - right.at), excused };

@@ -4,7 +4,7 @@
  * Cells of two replicas, whose tenants go about their everyday life while a scenario causes faults and gives orders.
  * The stage writes the history for the judge, and checks the table:
  *
- *   C23  Each epoch of a tenant belongs to one cell, and tenants move when the manual says so, and only then.
+ * Each epoch of a tenant belongs to one cell, and tenants move when the manual says so, and only then.
  */
 import type { CellProgress } from '@tocsin/api';
 import type { Violation } from '../checkers/checker.ts';
@@ -86,7 +86,11 @@ export class CellStage extends TestCells {
     const table = this.#options.cells
       .map((cell) => `${cell}: ${JSON.stringify(this.tenantsOf(cell))}`)
       .join(' ');
-    this.violations.push({ claim: 'C23', at: this.universe.world.now, what: `expected: ${what}; ${table}` });
+    this.violations.push({
+      claim: 'one owner per epoch',
+      at: this.universe.world.now,
+      what: `expected: ${what}; ${table}`,
+    });
   }
 
   async expectNoMove(during: () => Promise<void>): Promise<void> {

@@ -1,4 +1,4 @@
-/** C7: with a normal workload, no limit is reached and no queue grows. */
+/** With a normal workload, no limit is reached and no queue grows. */
 import { groupCommitMetrics, type MetricSpec } from '@tocsin/kernel';
 import { alertmanagerMetrics } from '@tocsin/alertmanager-core';
 import { clusterMetrics } from '@tocsin/cluster';
@@ -16,7 +16,7 @@ export const bounded: Checker = ({ universe, lengthMs }) =>
     return [...measured(meter)]
       .filter(({ value, max }) => value > max)
       .map(({ what, value, max }): Violation => ({
-        claim: 'C7',
+        claim: 'queues stay short',
         at: lengthMs,
         what: `${name}: ${what} is ${value}, expected at most ${max}`,
       }));

@@ -2,30 +2,34 @@ import type { Fault } from '../faults.ts';
 import type { Universe } from '../world/universe.ts';
 import type { Trouble } from '../workload.ts';
 
+/** What a check claims. The numbered lines are those of the guarantee. */
 export type Claim =
-  | 'C1'
-  | 'C2'
-  | 'C3'
-  | 'C4'
-  | 'C5'
-  | 'C6'
-  | 'C7'
-  | 'C8'
-  | 'C9'
-  | 'C10'
-  | 'C11'
-  | 'C12'
-  | 'C13'
-  | 'C14'
-  | 'C15'
-  | 'C16'
-  | 'C17'
-  | 'C18'
-  | 'C19'
-  | 'C20'
-  | 'C21'
-  | 'C22'
-  | 'C23';
+  | 'line 2 (notified)'
+  | 'line 3 (turn)'
+  | 'line 4 (sending peer)'
+  | 'line 5 (takeover)'
+  | 'line 6 (reminders)'
+  | 'line 7 (once)'
+  | 'line 8 (duplicates)'
+  | 'line 9 (truth)'
+  | 'line 10 (timeouts)'
+  | 'keeps notifying'
+  | 'one message per flush'
+  | 'replicas converge'
+  | 'silences hold'
+  | 'inhibitions hold'
+  | 'queues stay short'
+  | 'duplicates are counted'
+  | 'problems show the truth'
+  | 'traffic calms down'
+  | 'escalations are true'
+  | 'resends bring no old news'
+  | 'ends are delayed'
+  | 'remedies delay no page'
+  | 'no feature throws'
+  | 'same seed, same trace'
+  | 'cells keep their promise'
+  | 'one owner per epoch';
 
 export interface Violation {
   readonly claim: Claim;
@@ -53,7 +57,7 @@ export interface Evidence {
   readonly troubles: readonly Trouble[];
   readonly faults: readonly Fault[];
   readonly silences: readonly PlannedSilence[];
-  /** Added to the maximum time for a notification, because of the faults in the scenario. */
+  /** Added to the time until a silence holds, because of the faults in the scenario. */
   readonly slackMs: number;
   readonly lengthMs: number;
 }

@@ -1,4 +1,4 @@
-/** C4: after all faults, all replicas have the same notification log and silences, byte for byte. */
+/** After all faults, all replicas have the same notification log and silences, byte for byte. */
 import type { StateKind } from '@tocsin/kernel';
 import type { Checker, Violation } from './checker.ts';
 
@@ -29,7 +29,11 @@ export const converged: Checker = async ({ universe, lengthMs }) => {
       );
       if (newestMs > nowMs - IN_TRANSIT_MS) continue;
       const shown = [...versions].map(([name, version]) => `${name}: ${version.split(' ')[0] ?? ''}`);
-      violations.push({ claim: 'C4', at: lengthMs, what: `${kind} ${key} differs (${shown.join(', ')})` });
+      violations.push({
+        claim: 'replicas converge',
+        at: lengthMs,
+        what: `${kind} ${key} differs (${shown.join(', ')})`,
+      });
     }
   }
   return violations;

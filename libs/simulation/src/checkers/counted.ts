@@ -1,5 +1,5 @@
 /**
- * C10: if two replicas send the same notification, both count it as a duplicate, even if they did not know
+ * If two replicas send the same notification, both count it as a duplicate, even if they did not know
  * about each other at that moment.
  */
 import { clusterMetrics } from '@tocsin/cluster';
@@ -22,7 +22,7 @@ export const counted: Checker = ({ universe, lengthMs }) => {
         // one of them.
         if (value >= duplicates) return [];
         const what = `${replica.name} and ${peer.name} both sent ${duplicates} messages, and ${replica.name} counted ${value}`;
-        return [{ claim: 'C10', at: lengthMs, what }];
+        return [{ claim: 'duplicates are counted', at: lengthMs, what }];
       }),
   );
 };

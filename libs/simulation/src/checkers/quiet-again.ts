@@ -1,5 +1,5 @@
 /**
- * C14: after a fault, the traffic between the replicas returns to its idle level. Otherwise the repair of one
+ * After a fault, the traffic between the replicas returns to its idle level. Otherwise the repair of one
  * pause has become the cause of the next, and the cluster stays overloaded for good.
  */
 import type { Traffic } from '../world/cpu.ts';
@@ -23,7 +23,7 @@ export function watchTraffic(universe: Universe, lengthMs: number): Checker {
       const max = FACTOR * idle[unit] + WORKLOAD[unit] * universe.alertmanagers.length;
       if (last[unit] <= max) return [];
       const what = `the replicas sent ${last[unit]} ${unit} in the last ${WINDOW_MS} ms; they sent ${idle[unit]} when idle`;
-      return [{ claim: 'C14', at: lengthMs, what }];
+      return [{ claim: 'traffic calms down', at: lengthMs, what }];
     });
 }
 

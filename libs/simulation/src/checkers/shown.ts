@@ -1,4 +1,4 @@
-/** C12: `GET problems` calls a receiver notified if, and only if, it has got all alerts of the problem. */
+/** `GET problems` calls a receiver notified if, and only if, it has got all alerts of the problem. */
 import type { ProblemPage, ShownAlert } from '@tocsin/api';
 import type { Universe } from '../world/universe.ts';
 import { faultyMs, hasFiredAgainUnseen, type Checker, type Evidence, type Violation } from './checker.ts';
@@ -69,7 +69,7 @@ function errorsIn({ at, firing, page, replica }: Sample, evidence: Evidence): re
       if (got.length !== alerts) return [];
       if (verdict === 'notified' ? !got.includes(false) : !got.every(Boolean)) return [];
       const what = `${replica} shows ${receiver} as ${verdict} for ${key}, although it ${verdict === 'notified' ? 'lacks one of its' : 'has all its'} alerts`;
-      return [{ claim: 'C12', at, what }];
+      return [{ claim: 'problems show the truth', at, what }];
     }),
   );
 }

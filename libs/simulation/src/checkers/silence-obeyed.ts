@@ -1,4 +1,4 @@
-/** C5: people are not notified of an alert that has been silenced for longer than the convergence bound. */
+/** People are not notified of an alert that has been silenced for longer than the convergence bound. */
 import { timings } from '../timings.ts';
 import type { Checker, Violation } from './checker.ts';
 import { faultyMs } from './checker.ts';
@@ -27,7 +27,7 @@ export const silenceObeyed: Checker = ({ universe, silences, troubles, faults, s
       const notified = firing.filter((fingerprint) => muted.has(fingerprint));
       if (notified.length === 0) continue;
       violations.push({
-        claim: 'C5',
+        claim: 'silences hold',
         at,
         what: `${by} notified of ${notified.join(', ')} on ${silence.instance}, silenced since ${silence.answeredAt} ms`,
       });

@@ -1,4 +1,4 @@
-/** C3: each replica sends at most one notification per flush, whatever happens outside. */
+/** Each replica sends at most one notification per flush, whatever happens outside. */
 import type { Arrival } from '../world/sink.ts';
 import type { Checker, Violation } from './checker.ts';
 
@@ -12,7 +12,7 @@ export const stormBound: Checker = ({ universe }) =>
       const id = `${incarnation} ${decision.notificationId}`;
       if (delivered.has(id))
         violations.push({
-          claim: 'C3',
+          claim: 'one message per flush',
           at: event.at,
           what: `${replica.name} delivered ${decision.notificationId.slice(0, 8)} of ${decision.groupKey} twice`,
         });
@@ -39,7 +39,7 @@ function tooMany(arrivals: readonly Arrival[], by: string): Violation[] {
     // Two IDs at the same moment mean two notifications in one flush.
     if (before.id !== arrival.id && arrival.at - before.at < SAME_FLUSH_MS)
       violations.push({
-        claim: 'C3',
+        claim: 'one message per flush',
         at: arrival.at,
         what: `${by} notified ${key} twice within ${arrival.at - before.at} ms`,
       });

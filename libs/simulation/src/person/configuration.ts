@@ -1,6 +1,14 @@
 /** The configuration and the rules of the installation in which a story is played. */
 import { seconds } from '../timings.ts';
-import { CAUSE, CRITICAL, HEARTBEAT, type Mute, type Problem, type Timers } from './story.ts';
+import {
+  CAUSE,
+  CRITICAL,
+  HEARTBEAT,
+  HEARTBEAT_TIMERS,
+  type Mute,
+  type Problem,
+  type Timers,
+} from './story.ts';
 
 const listed = (status: string): string =>
   `'{{ range .Alerts.${status} }}{{ .Labels.alertname }}/{{ .Labels.instance }} {{ end }}'`;
@@ -14,6 +22,7 @@ const chat = (to: string, stormPerMinute: number | undefined): string =>
       - api_url: 'http://inbox/${to}'
         channel: '{{ .CommonLabels.team }}'
         send_resolved: true
+        title: '{{ .ExternalURL }}'
         text: ${listed('Firing')}
         footer: ${listed('Resolved')}`;
 
@@ -48,9 +57,9 @@ route:
   group_wait: ${seconds(timers.groupWaitMs)}
   group_interval: ${seconds(timers.groupIntervalMs)}
   repeat_interval: ${seconds(timers.repeatIntervalMs)}
-  notify_after_mute: ${timers.notifiesAfterMute}${damping}
+  notify_after_mute: ${timers.notifiesAfterMute === true}${damping}
   routes:
-    - {matchers: ['alertname="${HEARTBEAT}"'], receiver: heartbeat, group_interval: 30s, repeat_interval: 50s}${routes.join('')}
+    - {matchers: ['alertname="${HEARTBEAT}"'], receiver: heartbeat, group_interval: ${seconds(HEARTBEAT_TIMERS.groupIntervalMs)}, repeat_interval: ${seconds(HEARTBEAT_TIMERS.repeatIntervalMs)}}${routes.join('')}
 time_intervals: [${intervals.join(', ')}]
 inhibit_rules:
   - source_matchers: ['alertname="${CAUSE}"']

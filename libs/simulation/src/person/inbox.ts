@@ -1,7 +1,7 @@
 /** The chats and pagers of the people. They read a request as the real services do, and keep the message. */
 import type { Universe } from '../world/universe.ts';
 import type { WebServer } from '../world/virtual-http.ts';
-import { nameOf, teamOf, type Message } from './story.ts';
+import { channelOf, nameOf, teamOf, type Message } from './story.ts';
 
 interface Webhook {
   readonly groupLabels: { readonly alertname: string };
@@ -30,12 +30,12 @@ interface PagerEvent {
   };
 }
 
-type Said = Omit<Message, 'at' | 'to'>;
+type Said = Omit<Message, 'at' | 'answeredAt' | 'by' | 'via' | 'to' | 'channel'>;
 
 /** Adds each message to `messages`. It refuses requests while the sink of the universe does. */
 export const inbox =
-  ({ sink, trace, world }: Universe, messages: Message[]): WebServer =>
-  ({ path, body }) => {
+  ({ processes, sink, trace, world }: Universe, messages: Message[]): WebServer =>
+  ({ path, body, from }) => {
     if (sink.mode !== 'works') return { status: 404, body: 'no such channel' };
     const payload = JSON.parse(body) as Webhook | PagerEvent | SlackMessage;
     const all =
@@ -43,12 +43,16 @@ export const inbox =
         ? readSlack(payload)
         : ['dedup_key' in payload ? readEvent(payload) : readWebhook(payload)];
     const to = path.slice(1) as Message['to'];
+    // Each kind of message contains the external URL of its replica.
+    const [, by = ''] = /http:\/\/(am-\w+)/.exec(body) ?? [];
+    const via = processes.find(({ address }) => address === from)?.name ?? '';
     for (const said of all) {
-      messages.push({ at: world.now, to, ...said });
-      const kind = `${said.incident === undefined ? 'chat' : 'pager'}${said.isEscalation ? ', escalation' : ''}${said.isReplay ? ', replay' : ''}`;
+      const channel = channelOf(to, said.incident !== undefined);
+      messages.push({ at: world.now, answeredAt: world.now, by, via, to, channel, ...said });
+      const kind = `${said.incident === undefined ? 'chat' : 'pager'}${said.isEscalation === true ? ', escalation' : ''}${said.isReplay ? ', replay' : ''}`;
       trace.add(
         'sink',
-        `<== ${to} (${kind}): firing [${said.firing.join(' ')}] resolved [${said.resolved.join(' ')}]`,
+        `<== ${by}: ${to} (${kind}): firing [${said.firing.join(' ')}] resolved [${said.resolved.join(' ')}]`,
       );
     }
     return 'attachments' in payload ? { status: 200, body: 'ok' } : { status: 200 };

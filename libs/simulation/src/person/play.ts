@@ -4,30 +4,42 @@
  * Plays a script with the real services. People use the HTTP API, and a request can fail, for example because
  * the alert that they want to acknowledge has ended. So the story contains what happened, not what was planned.
  */
-import { pick, schedule, type Fault, type FaultKind } from '../faults.ts';
+import { pick, schedule, type Fault } from '../faults.ts';
+import { contains } from '../guarantee/spans.ts';
+import type { Span, Story } from '../guarantee/story.ts';
+import { storyOf } from '../story-of.ts';
 import type { AlertmanagerProcess } from '../world/alertmanager-process.ts';
-import type { Sabotage } from '../world/sabotage.ts';
 import { Universe, type Topology } from '../world/universe.ts';
 import { configurationOf, rulesOf } from './configuration.ts';
+import { dataSource } from './data-source.ts';
 import { inbox } from './inbox.ts';
-import { dataSource, startPrometheus } from './senders.ts';
-import { contains } from './spans.ts';
-import { nameOf, type Acknowledgement, type Message, type Mute, type Span, type Story } from './story.ts';
+import {
+  HEARTBEAT,
+  nameOf,
+  type Acknowledgement,
+  type Message,
+  type Mute,
+  type Problem,
+  type SourceOutage,
+  type Timers,
+} from './story.ts';
+import { labelsOf, subjectsOf } from './subjects.ts';
 
-export interface Script extends Pick<
-  Story,
-  | 'lengthMs'
-  | 'timers'
-  | 'mutes'
-  | 'problems'
-  | 'sourceOutages'
-  | 'senderOutages'
-  | 'senderSkewMs'
-  | 'resends'
-> {
+export interface Script {
+  readonly lengthMs: number;
+  readonly timers: Timers;
+  readonly problems: readonly Problem[];
+  readonly mutes: readonly Mute[];
+  readonly sourceOutages: readonly SourceOutage[];
+  /** The Prometheus server sends nothing. */
+  readonly senderOutages: readonly Span[];
+  /** Somebody resends all dead letters at these times. */
+  readonly resends: readonly number[];
   readonly topology: Topology;
   readonly isBalanced: boolean;
-  /** These are restarts of processes, partitions, jumps of clocks and outages of the receivers. */
+  /** Whether the Prometheus server sends a heartbeat. Schedulers always do. */
+  readonly hasHeartbeat: boolean;
+  /** These are restarts and pauses of processes, partitions, jumps of clocks and outages of the receivers. */
   readonly faults: readonly Fault[];
   /** During a partition, the Prometheus server cannot reach the `nodes` of that fault either. */
   readonly isSenderCutOff: boolean;
@@ -38,16 +50,25 @@ export interface Script extends Pick<
 }
 
 export interface Played {
+  readonly script: Script;
   readonly universe: Universe;
   readonly story: Story;
+  /** Unlike the story, this includes what a chat got as a message about the past. */
   readonly messages: readonly Message[];
 }
 
 const MINUTE_MS = 60_000;
+const BEATING: Problem = {
+  group: HEARTBEAT,
+  instance: 'prometheus',
+  sender: 'prometheus',
+  episodes: [{ from: 30_000, until: Infinity }],
+};
 
-export async function play(script: Script, seed: number, sabotage?: Sabotage): Promise<Played> {
-  const { faults, problems, topology } = script;
-  const universe = new Universe({ seed, topology, troubles: [], sabotage, rules: rulesOf(problems) });
+export async function play(script: Script, seed: number): Promise<Played> {
+  const { faults, topology } = script;
+  const problems = script.hasHeartbeat ? [...script.problems, BEATING] : script.problems;
+  const universe = new Universe({ seed, topology, troubles: [], rules: rulesOf(problems) });
   const { alertmanagers, web, world } = universe;
   const wallStart = world.clock.wall();
   const wholeMinute = (at: number): number => at - ((wallStart + at) % MINUTE_MS);
@@ -60,52 +81,44 @@ export async function play(script: Script, seed: number, sabotage?: Sabotage): P
   }
   const messages: Message[] = [];
   web.serve('inbox', inbox(universe, messages));
-  web.serve('prometheus', dataSource(universe, script));
-  const reports = startPrometheus(universe, script, script);
+  web.serve('prometheus', dataSource(universe, problems, script.sourceOutages));
+  universe.prometheus.start({
+    series: problems
+      .filter(({ sender }) => sender === 'prometheus')
+      .map((each) => ({ labels: labelsOf(each), ...each })),
+    targets: script.isBalanced ? 'load-balancer' : 'all',
+    outages: script.senderOutages,
+    cuts: faults
+      .filter(({ kind }) => kind === 'partition' && script.isSenderCutOff)
+      .map((each) => ({ from: each.at, ...each })),
+  });
   const people = new People(universe, script);
   schedule(universe, faults);
   narrate(universe, script, timings);
   universe.start();
   await world.run(script.lengthMs);
-  const reachesBothSides = !script.isBalanced && !script.isSenderCutOff;
-  const story: Story = {
-    ...script,
-    replicas: alertmanagers.length,
-    mutes: [...timings, ...people.silences],
-    acknowledgements: people.acknowledgements,
-    restarts: spansOf(faults, 'crash', 'restart'),
-    partitions: spansOf(faults, 'partition').map((span) => ({ ...span, reachesBothSides })),
-    receiverOutages: spansOf(faults, 'unreachable'),
-    reports,
-  };
-  const all = [...messages, ...clockWarnings(universe)].toSorted((left, right) => left.at - right.at);
-  return { universe, story, messages: all };
+  const story = storyOf({
+    universe,
+    faults,
+    timers: script.timers,
+    subjects: subjectsOf(
+      universe,
+      { ...script, problems },
+      [...timings, ...people.silences],
+      people.acknowledgements,
+    ),
+    // A chat message that says that it is about the past changes nobody's belief. An incident changes anyway.
+    messages: messages.filter(({ incident, isReplay }) => incident !== undefined || !isReplay),
+  });
+  return { script, universe, story, messages };
 }
-
-const spansOf = (faults: readonly Fault[], ...kinds: readonly FaultKind[]): readonly Span[] =>
-  faults.filter(({ kind }) => kinds.includes(kind)).map(({ at, until }) => ({ from: at, until }));
-
-const clockWarnings = ({ trace }: Universe): readonly Message[] =>
-  trace.lines
-    .filter(({ text }) => /^WARN.*sender-clock/.test(text))
-    .map(({ at, text }) => ({
-      at,
-      to: 'operator',
-      incident: undefined,
-      group: '',
-      firing: [],
-      resolved: [],
-      isEscalation: false,
-      isReplay: false,
-      content: text,
-    }));
 
 /** Adds the true story to the trace. */
 function narrate({ trace, world }: Universe, script: Script, timings: readonly Mute[]): void {
-  const { isBalanced, isSenderCutOff, senderSkewMs, skewsMs, timers } = script;
+  const { isBalanced, isSenderCutOff, skewsMs, timers } = script;
   trace.add(
     '',
-    `STORY ${JSON.stringify({ ...timers, ...script.topology, isBalanced, isSenderCutOff, senderSkewMs, skewsMs })}`,
+    `STORY ${JSON.stringify({ ...timers, ...script.topology, isBalanced, isSenderCutOff, skewsMs })}`,
   );
   const tell = (what: string, { from, until }: Span): void => {
     world.at(from, () => trace.add('', `STORY ${what} begins`));

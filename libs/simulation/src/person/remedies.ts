@@ -3,8 +3,8 @@
  *
  * Plays a world again without `resolve_delay` and `storm_digest`, and compares what the team gets.
  *
- *   C22  Every alert that is notified without the remedies is notified with them. Pagers and critical alerts are not
- *        later, and the others only by the wait for a digest.
+ * Every alert that is notified without the remedies is notified with them. Pagers and critical alerts are not
+ * later, and the others only by the wait for a digest.
  *
  * A message is no measure if it is ahead of its regular time, which is that of a third world without escalations and
  * faults. This has two causes. The flush of an escalation also sends new alerts, and damping saves or moves escalations
@@ -14,10 +14,11 @@
  * its own, or has seen the alert begin while it waited for its turn. Both depend on which flushes had an end to send.
  */
 import type { Violation } from '../checkers/checker.ts';
+import { START_MS, TRAVEL_MS } from '../guarantee/expectations.ts';
+import { afterCalm, contains, widened } from '../guarantee/spans.ts';
+import type { Span, Story } from '../guarantee/story.ts';
 import { STORM_WAIT_MS } from '../timings.ts';
-import { START_MS, TRAVEL_MS } from './expectations.ts';
 import { play, type Played, type Script } from './play.ts';
-import { afterCalm, contains, widened } from './spans.ts';
 import { CRITICAL, type Message } from './story.ts';
 
 /** Packets take random times, which differ between the runs. */
@@ -30,12 +31,14 @@ interface Late {
 
 const isChat = ({ incident }: Message): boolean => incident === undefined;
 
+const restartsIn = ({ replicas }: Story): readonly Span[] => replicas.flatMap(({ stops }) => stops);
+
 /** Lists the alerts that the same channel does not show as firing in time in this world. */
-function lateIn({ messages, story }: Played, without: readonly Message[]): readonly Late[] {
-  const down = widened(story.restarts, 0, START_MS + TRAVEL_MS);
+function lateIn({ messages, script, story }: Played, without: readonly Message[]): readonly Late[] {
+  const down = widened(restartsIn(story), 0, START_MS + TRAVEL_MS);
   const isLate = ({ usual, name }: Late): boolean => {
     const mayWait =
-      story.timers.stormPerMinute !== undefined && isChat(usual) && !name.endsWith(`/${CRITICAL}`);
+      script.timers.stormPerMinute !== undefined && isChat(usual) && !name.endsWith(`/${CRITICAL}`);
     const until = mayWait ? afterCalm(usual.at, STORM_WAIT_MS + JITTER_MS, down) : usual.at + JITTER_MS;
     const mentions = messages.filter(
       (each) =>
@@ -54,21 +57,13 @@ function lateIn({ messages, story }: Played, without: readonly Message[]): reado
 }
 
 const hasEscalationWith = (messages: readonly Message[], { at, group }: Message): boolean =>
-  messages.some((each) => each.isEscalation && each.group === group && Math.abs(each.at - at) <= JITTER_MS);
-
-function isFromStandby(
-  { universe: { alertmanagers, trace }, story }: Played,
-  { at, group }: Message,
-): boolean {
-  const senders = trace.lines
-    .filter((line) => Math.abs(line.at - at) <= JITTER_MS && line.text.startsWith('DELIVERED'))
-    .filter(({ text }) => text.includes(`"${group}"`));
-  return (
-    senders.length > 0 &&
-    senders.every(({ node }) => node !== alertmanagers[0]?.name) &&
-    !widened(story.restarts, 0, START_MS).some((span) => contains(span, at))
+  messages.some(
+    (each) => each.isEscalation === true && each.group === group && Math.abs(each.at - at) <= JITTER_MS,
   );
-}
+
+const isFromStandby = ({ story }: Played, { at, by }: Message): boolean =>
+  by !== story.replicas[0]?.name &&
+  !widened(restartsIn(story), 0, START_MS).some((span) => contains(span, at));
 
 /** `excused` has the alerts that an escalation, a restart or a later replica has sent ahead of their regular time without the remedies. */
 export async function compareWithoutRemedies(
@@ -91,12 +86,12 @@ export async function compareWithoutRemedies(
       (script.faults.some(({ at }) => at < usual.at) ||
         (hasEscalationWith(messages, usual) && !hasEscalationWith(remedied.messages, usual))));
   const [early, late] = [all.filter(isEarly), all.filter((each) => !isEarly(each))];
-  // With faults, C16 limits how late these alerts may be.
+  // With faults, line 2 of the guarantee limits how late these alerts may be.
   if (script.faults.length === 0)
     late.push(...lateIn(remedied, regular.messages).filter(({ usual }) => !isFromStandby(regular, usual)));
   return {
     violations: late.map(({ name, usual }) => ({
-      claim: 'C22',
+      claim: 'remedies delay no page',
       at: usual.at,
       what: `only without the remedies, the ${isChat(usual) ? 'chat' : 'pager'} has got ${name} in time`,
     })),

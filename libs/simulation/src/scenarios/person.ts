@@ -1,10 +1,11 @@
-/** Invents the worlds that the model of the person judges. Each scenario adds one kind of trouble to everyday life. */
+/** Invents worlds in which people work. Each scenario adds one kind of trouble to everyday life. */
 import type { Random } from '@tocsin/kernel';
 import {
   between,
   clockJump,
   crash,
   partition,
+  pause,
   pick,
   replace,
   restart,
@@ -12,7 +13,9 @@ import {
   type Fault,
 } from '../faults.ts';
 import type { Script } from '../person/play.ts';
-import { CAUSE, CRITICAL, type Problem, type Span } from '../person/story.ts';
+import { VALID_MS } from '../guarantee/expectations.ts';
+import type { Span } from '../guarantee/story.ts';
+import { CAUSE, CRITICAL, type Problem } from '../person/story.ts';
 import type { PersonScenario } from '../run.ts';
 import { timings } from '../timings.ts';
 
@@ -50,6 +53,7 @@ function everyday(random: Random, lengthMs: number = LENGTH_MS): Script {
     group,
     instance,
     sender: 'prometheus',
+    timesOut: isOneIn(random, 8),
     episodes: isRestless
       ? spans(random, lengthMs, [60_000, 300_000, lengthMs], [4_000, 60_000, 400_000])
       : spans(random, lengthMs, [300_000, 300_000, 2 * lengthMs], [500_000]),
@@ -101,7 +105,6 @@ function everyday(random: Random, lengthMs: number = LENGTH_MS): Script {
     },
     timers: {
       ...timings,
-      validMs: 4 * timings.resendMs,
       groupIntervalMs: pick(random, [30_000, 60_000, 120_000]),
       repeatIntervalMs: pick(random, [5, 240, 240]) * MINUTE_MS,
       escalateAfterMs: isOneIn(random, 3) ? undefined : pick(random, [100_000, 200_000]),
@@ -114,7 +117,7 @@ function everyday(random: Random, lengthMs: number = LENGTH_MS): Script {
     faults: [],
     isSenderCutOff: false,
     skewsMs: [],
-    senderSkewMs: 0,
+    hasHeartbeat: isOneIn(random, 2),
     sourceOutages: [],
     senderOutages: [],
     resends: [],
@@ -206,10 +209,49 @@ function withClockJumps(random: Random): Script {
   return { ...script, faults: [...faults, ...(isOneIn(random, 3) ? partitions(random, script) : [])] };
 }
 
-const withWrongSenderClock = (random: Random): Script => ({
-  ...everyday(random),
-  senderSkewMs: pick(random, [-10 * MINUTE_MS, -30_000, 30_000, 10 * MINUTE_MS]),
-});
+/** No sender states an end, and all replicas pause when an alert times out. */
+function withPausesAtTimeouts(random: Random): Script {
+  const script = everyday(random, 20 * MINUTE_MS);
+  const problems = script.problems.map((each) => ({ ...each, timesOut: true }));
+  let calmAt = 0;
+  const faults = problems
+    .flatMap(({ episodes }) => episodes)
+    // The last repeat is a whole number of minutes after the start.
+    .map(({ from, until }) => until - ((until - from) % (pick(random, [1, 2]) * MINUTE_MS)) + VALID_MS)
+    .toSorted((left, right) => left - right)
+    .flatMap((timeoutAt) => {
+      const [at, forMs] = [timeoutAt - between(random, 3_000, 20_000), between(random, 30_000, MINUTE_MS)];
+      if (at < calmAt) return [];
+      calmAt = at + forMs + between(random, MINUTE_MS, 8 * MINUTE_MS);
+      return names('am', script.topology.alertmanagers).map((name) => pause(name, at, forMs));
+    });
+  return { ...script, problems, faults, hasHeartbeat: false, mutes: [] };
+}
+
+/** Prometheus sends nothing for minutes or for good. Sometimes the replicas pause again and again meanwhile. */
+function withSilentSender(random: Random): Script {
+  const usual = everyday(random);
+  const from = between(random, 3 * MINUTE_MS, 6 * MINUTE_MS);
+  const isForGood = isOneIn(random, 2);
+  const lengthMs = (isForGood ? 78 : 35) * MINUTE_MS;
+  const alertmanagers = isForGood ? 1 : 1 + random.below(2);
+  const faults: Fault[] = [];
+  if (isOneIn(random, 2))
+    for (let at = from; at < lengthMs; at += between(random, MINUTE_MS, 2 * MINUTE_MS))
+      faults.push(
+        ...names('am', alertmanagers).map((name) => pause(name, at, between(random, 30_000, 50_000))),
+      );
+  return {
+    ...usual,
+    lengthMs,
+    topology: { ...usual.topology, alertmanagers },
+    senderOutages: [
+      { from, until: isForGood ? lengthMs : from + between(random, MINUTE_MS, 10 * MINUTE_MS) },
+    ],
+    hasHeartbeat: !isOneIn(random, 4),
+    faults,
+  };
+}
 
 function withResend(random: Random): Script {
   const script = everyday(random);
@@ -325,7 +367,8 @@ export const personScenarios: readonly PersonScenario[] = [
   scenario('person-clock', 'the clock of one of three replicas is wrong by minutes', withWrongReplicaClock),
   scenario('person-jump', 'the clock of a replica jumps, also while it is cut off', withClockJumps),
   scenario('person-partition', 'replicas are cut off from each other and from the sender', withPartitions),
-  scenario('person-sender', 'the clock of the sender is wrong', withWrongSenderClock),
+  scenario('timeouts', 'all replicas pause when alerts time out', withPausesAtTimeouts),
+  scenario('silent-sender', 'Prometheus sends nothing for minutes, or for over an hour', withSilentSender),
   scenario(
     'person-storm',
     'the chat gets digests while replicas restart or are cut off',

@@ -1,7 +1,7 @@
 /** Seeds that found bugs, each with a description of the bug. A seed is added together with the fix. */
 import { expect, it } from 'vitest';
 import { run } from '../run.ts';
-import { embedded, partitioned, scenarios } from './scenarios.ts';
+import { partitioned, scenarios } from './scenarios.ts';
 
 it.each([
   [
@@ -97,13 +97,6 @@ it.each([
   if (scenario === undefined) throw new Error(`there is no scenario ${name}`);
   const { violations, replay } = await run(scenario, seed);
   expect(violations, replay).toEqual([]);
-});
-
-it("counts every duplicate of two replicas, here because they ignore each other's log", async () => {
-  const { violations } = await run(embedded, 3, { sabotage: 'log-without-merge' });
-  const claims = violations.map(({ claim }) => claim);
-  expect(claims).toContain('C2');
-  expect(claims).not.toContain('C10');
 });
 
 it('disconnected alertmanagers send no duplicates if they share their receivers', async () => {

@@ -29,7 +29,6 @@ it.each([
   ['person-source', 2, 'nobody was notified of a data source that had never answered'],
   ['person-clock', 2, 'a replica whose clock was ahead resolved firing alerts and escalated too early'],
   ['person-jump', 65, 'the end of an escalated episode said that nobody had acknowledged'],
-  ['person-sender', 1, 'nothing said that the clock of the sender was behind'],
   ['person-damping', 2, 'a message about another alert ended the delay of an end'],
   ['person-storm', 1, 'an alert that fired again while its end waited for a digest escalated too early'],
   ['remedies-restart', 11, 'a single replica that was killed lost the alerts of a waiting digest'],

@@ -7,6 +7,7 @@ import {
   databaseOutage,
   diskFault,
   farApart,
+  hang,
   limitingSink,
   loss,
   lostAnswers,
@@ -26,6 +27,7 @@ import {
 } from '../faults.ts';
 import type { Random } from '@tocsin/kernel';
 import type { AnyScenario, Nodes, Plan, Scenario } from '../run.ts';
+import { PROBED_MS } from '../story-of.ts';
 import { STORM_WAIT_MS, timings } from '../timings.ts';
 import { DISCOVERED_AFTER_MS, type Targets } from '../world/prometheus.ts';
 import type { Topology } from '../world/universe.ts';
@@ -66,12 +68,12 @@ const scenario = (
 
 const onlyNightly = (each: Scenario): Scenario => ({ ...each, isOnlyNightly: true });
 
-export const calm: Scenario = scenario('calm', 'nothing goes wrong', (random) => ({
+const calm: Scenario = scenario('calm', 'nothing goes wrong', (random) => ({
   faults: [],
   portDelayMs: random.below(50),
 }));
 
-export const embedded: Scenario = scenario(
+const embedded: Scenario = scenario(
   'embedded',
   'nothing goes wrong, and every alertmanager has its receivers in its own process',
   (random) => ({ faults: [], portDelayMs: random.below(50) }),
@@ -147,8 +149,8 @@ const skewed: Scenario = scenario(
   'the wall clocks of the alertmanagers disagree',
   (random, { alertmanagers }) => ({
     faults: [],
-    skewMs: new Map(alertmanagers.map((name) => [name, between(random, -3_000, 3_000)])),
-    slackMs: 6_000,
+    skewMs: new Map(alertmanagers.map((name) => [name, between(random, -5_000, 5_000)])),
+    slackMs: 10_000,
   }),
 );
 
@@ -193,11 +195,11 @@ const receiversCrashed: Scenario = scenario(
   }),
 );
 
-export const alone: Scenario = scenario(
+const alone: Scenario = scenario(
   'alone',
   'a single alertmanager without peers is killed and restarted, and only has the data on its disk',
   (random, { alertmanagers }) => ({
-    faults: oneByOne(random, [30_000, 80_000], (at) =>
+    faults: oneByOne(random, [30_000, 200_000], (at) =>
       crash(pick(random, alertmanagers), at, between(random, 500, 30_000)),
     ),
   }),
@@ -250,6 +252,49 @@ const interrupted: Scenario = scenario(
   eitherReceivers,
 );
 
+/** Many groups flush all the time, and turns are as far apart as by default. */
+const withLongTurns = (random: Random): Topology => ({
+  ...eitherReceivers(random),
+  alertmanagers: 2 + random.below(2),
+  schedulers: 1,
+  instances: 12,
+  groupIntervalMs: 20_000,
+  peerTimeoutMs: 15_000,
+});
+
+const takeover: Scenario = scenario(
+  'takeover',
+  'all alertmanagers but the last are killed again and again',
+  (random, { alertmanagers }) => ({
+    faults: oneByOne(random, [5_000, 15_000], (at) => crash('', at, between(random, 8_000, 15_000))).flatMap(
+      ({ at, until }) => alertmanagers.slice(0, -1).map((name) => crash(name, at, until - at)),
+    ),
+    slackMs: 30_000,
+  }),
+  withLongTurns,
+);
+
+const firstHangs: Scenario = scenario(
+  'first-hangs',
+  'the requests of the first alertmanager hang, while the others reach the webhook',
+  (random, { alertmanagers }) => ({
+    faults: oneByOne(random, [10_000, 40_000], (at) =>
+      hang(alertmanagers[0] ?? '', at, between(random, 30_000, 200_000)),
+    ),
+    slackMs: 60_000,
+  }),
+  (random) => ({ ...usual(random), alertmanagers: 2 + random.below(2), receivers: 0, instances: 6 }),
+);
+
+const firstUnreached: Scenario = scenario(
+  'first-unreached',
+  'the schedulers cannot reach the first alertmanager, and replicas exchange no alerts',
+  (_, { alertmanagers, schedulers }) => ({
+    faults: [partition(schedulers, alertmanagers.slice(0, 1), 0, 2 * LAST_MS)],
+  }),
+  (random) => ({ ...usual(random), exchangesAlerts: false }),
+);
+
 const failing: Scenario = scenario(
   'failing',
   'the webhook rejects everything, hangs or works, each for a while',
@@ -262,10 +307,7 @@ const failing: Scenario = scenario(
   eitherReceivers,
 );
 
-/** Time until a replica has detected that the destination is reachable, and all others had their turn. */
-const PROBED_MS = 15_000;
-
-export const destinationUnreachable: Scenario = scenario(
+const destinationUnreachable: Scenario = scenario(
   'away',
   'the webhook is unreachable, hangs, or limits the rate for minutes',
   (random) => {
@@ -273,13 +315,13 @@ export const destinationUnreachable: Scenario = scenario(
     const forMs = between(random, 90_000, 240_000);
     const retryAfterSeconds = between(random, 5, 90);
     if (random.below(3) === 0) {
-      const faults = [limitingSink(retryAfterSeconds, at, forMs)];
-      return { faults, slackMs: retryAfterSeconds * 1_000 + PROBED_MS };
+      const recoveryMs = retryAfterSeconds * 1_000 + PROBED_MS;
+      return { faults: [{ recoveryMs, ...limitingSink(retryAfterSeconds, at, forMs) }], slackMs: recoveryMs };
     }
     const mode = pick(random, ['fails', 'hangs'] as const);
     // A hanging attempt only ends with its flush.
-    const slackMs = PROBED_MS + (mode === 'hangs' ? timings.groupIntervalMs : 0);
-    return { faults: [sinkFault(mode, at, forMs)], slackMs };
+    const recoveryMs = PROBED_MS + (mode === 'hangs' ? timings.groupIntervalMs : 0);
+    return { faults: [{ recoveryMs, ...sinkFault(mode, at, forMs) }], slackMs: recoveryMs };
   },
   eitherReceivers,
 );
@@ -423,7 +465,7 @@ const many: Scenario = onlyNightly(
   ),
 );
 
-export const databaseLost: Scenario = scenario(
+const databaseLost: Scenario = scenario(
   'database',
   'the database is unreachable for a minute and more, and all alertmanagers are killed meanwhile',
   (random, { alertmanagers }) => ({
@@ -538,7 +580,7 @@ const rolled: Scenario = scenario(
   (random, { alertmanagers }) => {
     const start = between(random, FIRST_MS, 100_000);
     // The senders always know at least one of the replicas.
-    const gapMs = between(random, DISCOVERED_AFTER_MS / 2 + 10_000, 90_000);
+    const gapMs = DISCOVERED_AFTER_MS / 2 + between(random, 40_000, 50_000);
     return {
       faults: alertmanagers.map((name, index) =>
         succeed(name, start + index * gapMs, between(random, 500, 5_000)),
@@ -602,6 +644,9 @@ export const scenarios: readonly AnyScenario[] = [
   alone,
   slow,
   interrupted,
+  takeover,
+  firstHangs,
+  firstUnreached,
   failing,
   destinationUnreachable,
   digests,

@@ -10,12 +10,11 @@ import {
   type CellParts,
   type Cells,
 } from '@tocsin/alertmanager';
-import {
-  alertmanagerMetrics,
-  type AlertmanagerParts,
-  type AlertmanagerSettings,
-  type TenantAlertmanager,
-  type TenantSource,
+import type {
+  AlertmanagerParts,
+  AlertmanagerSettings,
+  TenantAlertmanager,
+  TenantSource,
 } from '@tocsin/alertmanager-core';
 import {
   clusterClient,
@@ -36,7 +35,6 @@ import {
   AppError,
   delay,
   loopback,
-  noMeter,
   noTracer,
   type HostPort,
   type HttpRequest,
@@ -55,7 +53,6 @@ import { costs } from './cpu.ts';
 import { foreignCluster } from './foreign-cluster.ts';
 import { Process } from './process.ts';
 import { receiversParts } from './receivers-process.ts';
-import { sabotagedCluster, sabotagedReceivers } from './sabotage.ts';
 import type { Universe } from './universe.ts';
 
 const codecs: ReadonlyMap<string, ChannelCodec> = new Map([
@@ -172,7 +169,7 @@ export class AlertmanagerProcess extends Process<Universe> {
       settings: this.#settings(),
       store: this.#store(cell?.rows),
       isStoreShared: this.#hasDatabase,
-      cluster: sabotagedCluster(this.#cluster(), universe.sabotage),
+      cluster: this.#cluster(),
       ...this.#receivers(),
       events: { ...this.sink(), query: () => ({ events: [], lastId: '', isGap: false }) },
       readTemplates: () => Promise.resolve([]),
@@ -189,7 +186,6 @@ export class AlertmanagerProcess extends Process<Universe> {
       return features;
     });
     this.#running = running;
-    if (universe.sabotage === 'overflow') this.meter.add(alertmanagerMetrics.groupLimit, 1, {});
     universe.rpc.serve(this.address, this.main, running.rpc);
   }
 
@@ -221,8 +217,7 @@ export class AlertmanagerProcess extends Process<Universe> {
 
   #store(rows: CellRows | undefined): StateStore {
     const { universe, main, clock, timers, logger, meter } = this;
-    if (universe.sabotage === 'amnesia') return amnesia;
-    const files = universe.sabotage === 'no-files' ? amnesia : this.disk.mountedBy(main);
+    const files = this.disk.mountedBy(main);
     if (!this.#hasDatabase) return files;
     const stores = { database: universe.database.mountedBy(main, this.address), files };
     return databaseWithFiles({
@@ -245,7 +240,7 @@ export class AlertmanagerProcess extends Process<Universe> {
       universe.receivers.length === 0
         ? [loopback(startReceivers(receiversParts(this.universe, main, this)).handlers)]
         : universe.receivers.map((each) => dial(each.address));
-    return { receivers: links.map((link) => sabotagedReceivers(link, universe.sabotage)) };
+    return { receivers: links };
   }
 
   /** Reloads with another configuration. */
@@ -335,7 +330,7 @@ export class AlertmanagerProcess extends Process<Universe> {
       peers,
       pushPullIntervalMs: timings.pushPullMs,
       settleTimeoutMs: timings.settleTimeoutMs,
-      exchangesAlerts: true,
+      exchangesAlerts: this.universe.exchangesAlerts,
       ...setUp.cluster,
     });
     const { bus } = this.universe;
@@ -355,7 +350,7 @@ export class AlertmanagerProcess extends Process<Universe> {
       clock: main.clock,
       timers: main.timers,
       logger: this.logger,
-      meter: this.universe.sabotage === 'uncounted' ? noMeter : this.meter,
+      meter: this.meter,
       port,
       name,
       stampMain: (now) => void (stamps.main = now),
@@ -386,7 +381,7 @@ export class AlertmanagerProcess extends Process<Universe> {
       maintenanceIntervalMs: 120_000,
       alertsGcIntervalMs: 120_000,
       dispatchStartDelayMs: 0,
-      peerTimeoutMs: timings.peerTimeoutMs,
+      peerTimeoutMs: this.universe.peerTimeoutMs,
       silencesMax: 0,
       silenceBytesMax: 0,
       isLoggingSilences: false,
@@ -401,12 +396,4 @@ export class AlertmanagerProcess extends Process<Universe> {
 
 const noNames: Resolver = {
   resolve: (host) => Promise.reject(new Error(`${host}: there are no DNS names in the simulation`)),
-};
-
-const amnesia = {
-  merge: () => Promise.resolve(),
-  load: () => Promise.resolve([]),
-  remove: () => Promise.resolve(),
-  collectGarbage: () => Promise.resolve(0),
-  close: () => Promise.resolve(),
 };

@@ -1,13 +1,13 @@
 /**
  * @module simulation/world/prometheus
  *
- * A Prometheus server as alertmanagers see it. It evaluates every ten seconds, sends changes at once and
- * firing alerts again every twenty seconds. Their `endsAt` is four resend delays ahead, and resolved alerts
- * are repeated. Two of them simulate a pair that monitors the same machines.
+ * A Prometheus server as alertmanagers see it. It sends each change at once, and repeats each alert every one or two
+ * minutes. A firing alert is valid for 4 minutes. Requests to a paused replica wait, as they do in a socket. The server
+ * remembers what it has sent, for the checks.
  */
-import type { Random } from '@tocsin/kernel';
-import type { Trouble } from '../workload.ts';
-import { timings } from '../timings.ts';
+import { VALID_MS } from '../guarantee/expectations.ts';
+import { contains } from '../guarantee/spans.ts';
+import type { Report, Span } from '../guarantee/story.ts';
 import type { AlertmanagerProcess } from './alertmanager-process.ts';
 import type { Universe } from './universe.ts';
 
@@ -15,114 +15,108 @@ import type { Universe } from './universe.ts';
  * With `load-balancer`, each request reaches a random replica. With `discovery`, it reaches all replicas, but
  * one that has restarted is only found after `DISCOVERED_AFTER_MS`.
  */
-export type Targets = 'load-balancer' | 'discovery';
+export type Targets = 'all' | 'load-balancer' | 'discovery';
 
 /** Longer than the life of an alert that is not sent again. */
-export const DISCOVERED_AFTER_MS = 120_000;
-const ENDS_AFTER_MS = 4 * timings.resendMs;
+export const DISCOVERED_AFTER_MS: number = VALID_MS + 20_000;
 const RESOLVED_REPEATED_FOR_MS = 15 * 60_000;
 
-/** Always fires, and is always inhibited by an alert that is sent much less often. */
-export const SYMPTOM = { alertname: 'Symptom', instance: 'host-9' } as const;
-const CAUSE = { alertname: 'Cause', instance: 'host-9' } as const;
-const CAUSE_RESEND_MS = 60_000;
-export const INHIBIT_RULES: string = `
-inhibit_rules:
-  - source_matchers: ['alertname="${CAUSE.alertname}"']
-    target_matchers: ['alertname="${SYMPTOM.alertname}"']
-    equal: [instance]
-`;
+type Labels = Readonly<Record<string, string>>;
 
-interface Active {
-  readonly labels: Readonly<Record<string, string>>;
-  readonly startsAt: number;
-  readonly resendMs: number;
-  until: number | undefined;
-  sentAt: number;
+export interface Series {
+  readonly labels: Labels;
+  /** These are sorted and do not overlap. */
+  readonly episodes: readonly Span[];
+  /** The server never states an end, as if the rule had been deleted. */
+  readonly timesOut?: boolean | undefined;
+}
+
+export interface Sending {
+  readonly series: readonly Series[];
+  readonly targets: Targets;
+  /** A second server monitors the same machines, and notices each change a few seconds later. */
+  readonly hasTwin?: boolean;
+  /** In these spans, the server sends nothing. */
+  readonly outages?: readonly Span[];
+  /** In these spans, it cannot reach the `nodes`. */
+  readonly cuts?: readonly (Span & { readonly nodes: readonly string[] })[];
 }
 
 export class Prometheus {
+  twinLagMs = 0;
   readonly #universe: Universe;
-  readonly #troubles: readonly Trouble[];
-  readonly #targets: Targets;
-  readonly #name: string;
-  readonly #random: Random;
-  readonly #active = new Map<string, Active>();
-  readonly #knownSince = new Map<
-    AlertmanagerProcess,
-    { readonly incarnation: number; readonly at: number }
-  >();
+  readonly #reports = new Map<string, (Report & { readonly isTwin: boolean })[]>();
+  readonly #startedAt = new Map<string, number>();
 
-  constructor(universe: Universe, name: string, troubles: readonly Trouble[], targets: Targets) {
+  constructor(universe: Universe) {
     this.#universe = universe;
-    this.#name = name;
-    this.#troubles = troubles;
-    this.#targets = targets;
-    this.#random = universe.world.random.fork(name);
   }
 
-  start(): void {
+  /** Returns the requests about an alert, oldest first. */
+  reportsOf(labels: Labels): readonly (Report & { readonly isTwin: boolean })[] {
+    return this.#reports.get(JSON.stringify(labels)) ?? [];
+  }
+
+  start(sending: Sending): void {
+    const random = this.#universe.world.random.fork('prometheus');
+    const repeatMs = random.below(2) === 0 ? VALID_MS / 4 : VALID_MS / 2;
+    if (sending.hasTwin === true) this.twinLagMs = 1 + random.below(10_000);
+    const choose = (count: number): number => random.below(count);
+    for (const series of sending.series) {
+      const reports: (Report & { isTwin: boolean })[] = [];
+      this.#reports.set(JSON.stringify(series.labels), reports);
+      // The twin would keep an alert valid that the first server no longer sends.
+      for (const lagMs of this.twinLagMs > 0 && series.timesOut !== true ? [0, this.twinLagMs] : [0])
+        this.#schedule(series, lagMs, repeatMs, (alert, isFiring) => {
+          const { now } = this.#universe.world;
+          if (sending.outages?.some((each) => contains(each, now)) === true) return;
+          const up = this.#reachable(sending);
+          const to =
+            sending.targets === 'load-balancer' && up.length > 0 ? up.splice(choose(up.length), 1) : up;
+          reports.push({ at: now, isFiring, to: to.map(({ name }) => name), isTwin: lagMs > 0 });
+          for (const replica of to) replica.whenRunning(() => void replica.post('/api/v2/alerts', [alert]));
+        });
+    }
+  }
+
+  #schedule(
+    { episodes, labels, timesOut }: Series,
+    lagMs: number,
+    repeatMs: number,
+    send: (alert: object, isFiring: boolean) => void,
+  ): void {
     const { world } = this.#universe;
-    const evaluate = (): void => {
-      world.timers.after(timings.evaluationMs, evaluate);
-      this.#evaluate(world.now);
+    const time = (at: number): Date => new Date(world.clock.wall() - world.now + at);
+    const repeat = (from: number, until: number, run: () => void): void => {
+      if (from >= until) return;
+      world.at(from + lagMs, () => {
+        run();
+        repeat(from + repeatMs, until, run);
+      });
     };
-    world.timers.after(this.#random.below(timings.evaluationMs), evaluate);
-  }
-
-  #evaluate(now: number): void {
-    this.#fire('cause', CAUSE, now, CAUSE_RESEND_MS);
-    this.#fire('symptom', SYMPTOM, now, timings.evaluationMs);
-    const firing = this.#troubles.filter(({ from, until }) => from <= now && now < until);
-    for (const { fingerprint, kind, instance, severity } of firing)
-      this.#fire(fingerprint, { alertname: kind, instance, kind, severity }, now, timings.resendMs);
-    const firingIds = new Set(['cause', 'symptom', ...firing.map(({ fingerprint }) => fingerprint)]);
-    for (const [id, active] of this.#active) {
-      if (firingIds.has(id) || active.until !== undefined) continue;
-      active.until = now;
-      active.sentAt = -Infinity;
+    const generatorURL = `http://prometheus-${lagMs > 0 ? 1 : 0}:9090/graph`;
+    for (const [index, { from, until }] of episodes.entries()) {
+      const alert = (endsAt: number): object => ({
+        labels,
+        generatorURL,
+        startsAt: time(from + lagMs),
+        endsAt: time(endsAt),
+      });
+      repeat(from, until, () => send(alert(world.now + VALID_MS), true));
+      const forgottenAt = Math.min(until + RESOLVED_REPEATED_FOR_MS, episodes[index + 1]?.from ?? Infinity);
+      if (timesOut !== true) repeat(until, forgottenAt, () => send(alert(until + lagMs), false));
     }
-    const due: Active[] = [];
-    for (const [id, active] of this.#active) {
-      if (active.until !== undefined && now - active.until > RESOLVED_REPEATED_FOR_MS)
-        this.#active.delete(id);
-      else if (now - active.sentAt >= active.resendMs) due.push(active);
-    }
-    if (due.length > 0) this.#send(due, now);
   }
 
-  #fire(id: string, labels: Active['labels'], now: number, resendMs: number): void {
-    // An alert that fires again replaces the resolved one.
-    if (this.#active.get(id)?.until !== undefined || !this.#active.has(id))
-      this.#active.set(id, { labels, startsAt: now, resendMs, until: undefined, sentAt: -Infinity });
-  }
-
-  #send(due: readonly Active[], now: number): void {
-    const wall = this.#universe.world.clock.wall() - now;
-    const time = (ms: number): string => new Date(wall + ms).toISOString();
-    const body = due.map(({ labels, startsAt, until }) => ({
-      labels,
-      annotations: { summary: `seen by ${this.#name}` },
-      startsAt: time(startsAt),
-      endsAt: time(until ?? now + ENDS_AFTER_MS),
-    }));
-    for (const active of due) active.sentAt = now;
-    for (const replica of this.#targetsAt(now)) void replica.post('/api/v2/alerts', body);
-  }
-
-  #targetsAt(now: number): readonly AlertmanagerProcess[] {
-    const reachable = this.#universe.alertmanagers.filter(
-      ({ state, isPaused }) => state === 'up' && !isPaused,
-    );
-    if (this.#targets === 'discovery') return reachable.filter((replica) => this.#isFound(replica, now));
-    const one = reachable[this.#random.below(Math.max(1, reachable.length))];
-    return one === undefined ? [] : [one];
-  }
-
-  #isFound(replica: AlertmanagerProcess, now: number): boolean {
-    const { incarnation } = replica;
-    const known = this.#knownSince.get(replica);
-    if (known?.incarnation !== incarnation) this.#knownSince.set(replica, { incarnation, at: now });
-    return incarnation === 1 || (known?.incarnation === incarnation && now - known.at >= DISCOVERED_AFTER_MS);
+  #reachable({ cuts = [], targets }: Sending): AlertmanagerProcess[] {
+    const { alertmanagers, world } = this.#universe;
+    const cutOff = cuts.filter((each) => contains(each, world.now)).flatMap(({ nodes }) => nodes);
+    return alertmanagers.filter(({ incarnation, name, state }) => {
+      if (state !== 'up' || cutOff.includes(name)) return false;
+      const key = `${name} ${incarnation}`;
+      const startedAt = this.#startedAt.get(key) ?? world.now;
+      this.#startedAt.set(key, startedAt);
+      return targets !== 'discovery' || incarnation === 1 || world.now - startedAt >= DISCOVERED_AFTER_MS;
+    });
   }
 }

@@ -40,6 +40,8 @@ interface ChatMessage {
 export class Sink {
   readonly arrivals: Arrival[] = [];
   mode: SinkMode = 'works';
+  /** It neither takes nor answers the requests from these addresses. */
+  readonly hangsFor: Set<HostPort> = new Set();
   /** Time until it answers. */
   answerMs: number = QUICK_MS;
   /** Value of `Retry-After` when it limits the rate. */
@@ -51,13 +53,12 @@ export class Sink {
   }
 
   readonly serve: WebServer = ({ path, body, headers, from }): WebAnswer => {
-    const { trace, world, sabotage } = this.#universe;
-    if (sabotage === 'lost-notifications') return { status: 200 };
+    const { trace, world } = this.#universe;
     if (this.mode === 'fails') return refused(trace, { status: 500, body: 'out of order' });
     if (this.mode === 'refuses') return refused(trace, { status: 404, body: 'no such channel' });
     if (this.mode === 'limits')
       return refused(trace, { status: 429, headers: { 'retry-after': String(this.retryAfterSeconds) } });
-    if (this.mode === 'hangs') return refused(trace, 'hang');
+    if (this.mode === 'hangs' || this.hangsFor.has(from)) return refused(trace, 'hang');
     const id = String(headers['idempotency-key'] ?? headers['Idempotency-Key'] ?? '');
     const isChat = path === '/chat';
     for (const message of isChat ? readChat(body) : [readWebhook(body)]) {

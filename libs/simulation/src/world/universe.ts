@@ -7,16 +7,15 @@
 import type { HostPort, OutboundMail, PacketLink, SmtpAnswer } from '@tocsin/kernel';
 import type { ConfigurationFiles } from '@tocsin/scheduler-service';
 import { VirtualBus, VirtualNetwork, VirtualWorld, type VirtualThread } from '@tocsin/cluster/testing';
-import { DATA_SOURCES, RULES, prometheusFor, type Trouble } from '../workload.ts';
+import { DATA_SOURCES, INHIBIT_RULES, RULES, prometheusFor, type Trouble } from '../workload.ts';
 import { seconds, timings } from '../timings.ts';
 import { AlertmanagerProcess, PAGER_URL_FILE } from './alertmanager-process.ts';
 import { Disk } from './disk.ts';
 import type { Process } from './process.ts';
-import { INHIBIT_RULES, Prometheus, type Targets } from './prometheus.ts';
+import { Prometheus, type Targets } from './prometheus.ts';
 import { ReceiversProcess } from './receivers-process.ts';
 import { repeat, turn } from './real-world.ts';
 import { RpcNetwork } from './rpc-network.ts';
-import type { Sabotage } from './sabotage.ts';
 import { SchedulerProcess } from './scheduler-process.ts';
 import { Sink } from './sink.ts';
 import { Trace } from './trace.ts';
@@ -32,10 +31,7 @@ export interface Topology {
   readonly cells?: readonly string[];
   readonly receivers: number;
   readonly schedulers: number;
-  /**
-   * If set, two Prometheus servers also send alerts, and find the alertmanagers in this way. Otherwise only
-   * schedulers send.
-   */
+  /** If set, two Prometheus servers send the troubles, and find the alertmanagers in this way. */
   readonly prometheus?: Targets;
   /** Whether all alertmanagers share a database. Otherwise each has its own files. */
   readonly isStoreShared: boolean;
@@ -47,15 +43,17 @@ export interface Topology {
   readonly hasStormDigest?: boolean;
   /** Number of machines that can have problems. Default: 3. */
   readonly instances?: number;
-  /** Default: the value in `timings`. */
+  /** Default: the values in `timings`. */
   readonly groupIntervalMs?: number;
+  readonly peerTimeoutMs?: number;
+  /** Default: true. */
+  readonly exchangesAlerts?: boolean;
 }
 
 interface UniverseOptions {
   readonly seed: number;
   readonly topology: Topology;
   readonly troubles: readonly Trouble[];
-  readonly sabotage?: Sabotage | undefined;
   /** The rule file of the schedulers. Default: one rule for each kind of trouble. */
   readonly rules?: string;
 }
@@ -72,12 +70,14 @@ export class Universe {
   readonly alertmanagers: readonly AlertmanagerProcess[];
   readonly receivers: readonly ReceiversProcess[];
   readonly schedulers: readonly SchedulerProcess[];
-  readonly #prometheus: readonly Prometheus[];
-  sabotage: Sabotage | undefined;
+  /** It sends nothing until somebody starts it. */
+  readonly prometheus: Prometheus = new Prometheus(this);
   /** The database that replicas share if `isStoreShared` is set. */
   readonly database: Disk;
   readonly configuration: string;
   readonly groupIntervalMs: number;
+  readonly peerTimeoutMs: number;
+  readonly exchangesAlerts: boolean;
   readonly rules: ConfigurationFiles;
   isSourceUnreachable = false;
   /** Answers in place of all mail servers. */
@@ -92,13 +92,14 @@ export class Universe {
   readonly clogged: Set<HostPort> = new Set();
   #held: (() => void)[] = [];
 
-  constructor({ seed, topology, troubles, sabotage, rules = RULES }: UniverseOptions) {
+  constructor({ seed, topology, troubles, rules = RULES }: UniverseOptions) {
     this.rules = {
       dataSources: { file: 'datasources.yml', text: DATA_SOURCES },
       rules: [{ file: 'rules.yml', dataSource: '', text: rules }],
       provisioning: [],
     };
-    this.sabotage = sabotage;
+    this.peerTimeoutMs = topology.peerTimeoutMs ?? timings.peerTimeoutMs;
+    this.exchangesAlerts = topology.exchangesAlerts ?? true;
     this.groupIntervalMs = topology.groupIntervalMs ?? timings.groupIntervalMs;
     this.configuration =
       topology.toChat === true ? CHAT_CONFIGURATION : configurationWith('', topology.groupIntervalMs);
@@ -140,11 +141,6 @@ export class Universe {
       topology.schedulers,
       (index) => new SchedulerProcess(this, `sch-${index}`, `10.0.2.${index + 1}:9097`, shared),
     );
-    const { prometheus: targets } = topology;
-    this.#prometheus =
-      targets === undefined
-        ? []
-        : several(2, (index) => new Prometheus(this, `prometheus-${index}`, troubles, targets));
   }
 
   get processes(): readonly Process[] {
@@ -179,7 +175,6 @@ export class Universe {
 
   start(): void {
     for (const process of this.processes) process.start();
-    for (const server of this.#prometheus) server.start();
   }
 }
 

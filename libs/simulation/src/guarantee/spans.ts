@@ -22,3 +22,13 @@ export function afterCalm(from: number, ms: number, holes: readonly Span[]): num
   const calm = without({ from, until: Infinity }, holes).find((part) => part.until - part.from >= ms);
   return (calm?.from ?? Infinity) + ms;
 }
+
+export const overlaps = (left: Span, right: Span): boolean =>
+  left.from <= right.until && right.from <= left.until;
+
+export const overlapping = <T extends Span>(spans: readonly T[], span: Span): readonly T[] =>
+  spans.filter((each) => overlaps(each, span));
+
+export const lengthOf = ({ from, until }: Span): number => until - from;
+
+export const moment = (at: number): Span => ({ from: at, until: at });
