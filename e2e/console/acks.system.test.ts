@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
-import { openTab, screenProblems, startBrowser } from '../support/browser.ts';
+import { openTab, screenDefects, startBrowser } from '../support/browser.ts';
 import { replicaAt } from '../support/cluster.ts';
 import { beginIncident, startShop } from '../support/incident.ts';
 import { has, stageOfTest, until } from '../support/processes.ts';
@@ -46,7 +46,7 @@ describe.skipIf(!has('chromium'))('acknowledgements', () => {
     await take.click();
     await page.getByLabel('Your name').fill('nina');
     await page.getByLabel('Note').fill('promoting the standby');
-    expect(await screenProblems(page, 'ack-dialog')).toEqual([]);
+    expect(await screenDefects(page, 'ack-dialog')).toEqual([]);
     await page.keyboard.press('Enter');
     await untilTitle('(2) Now · Tocsin');
 
@@ -76,7 +76,7 @@ describe.skipIf(!has('chromium'))('acknowledgements', () => {
     // The link outlives the replica that signed it.
     await page.goto(`${second.url}${link}`);
     await first.process.kill();
-    expect(await screenProblems(page, 'ack-link')).toEqual([]);
+    expect(await screenDefects(page, 'ack-link')).toEqual([]);
     await page.getByLabel('Your name').fill('omar');
     await take.click();
     await page.waitForSelector('text=Acknowledged by omar');
@@ -96,7 +96,7 @@ describe.skipIf(!has('chromium'))('acknowledgements', () => {
       ['search'],
       ['mobile', 'shop'],
     ]);
-    expect(await screenProblems(page, 'wall')).toEqual([]);
+    expect(await screenDefects(page, 'wall')).toEqual([]);
     await tocsin('withdraw', id);
     await page.waitForSelector('text=taken by kim', { state: 'detached' });
     expect(pageErrors).toEqual([]);

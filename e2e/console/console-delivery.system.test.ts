@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openTab, screenProblems, startBrowser } from '../support/browser.ts';
+import { openTab, screenDefects, startBrowser } from '../support/browser.ts';
 import { replicaAt, type Replica } from '../support/cluster.ts';
 import { beginIncident, startShop } from '../support/incident.ts';
 import { Stage, has } from '../support/processes.ts';
@@ -35,7 +35,7 @@ describe.skipIf(!has('chromium'))('an on-call engineer', { concurrent: false }, 
     expect(await page.innerText('.delivery-receivers')).toMatch(
       /search-chat.*refused since.*404 channel_not_found/s,
     );
-    expect(await screenProblems(page, 'delivery')).toEqual([]);
+    expect(await screenDefects(page, 'delivery')).toEqual([]);
     await page.selectOption('[aria-label=team]', 'search');
     await page.selectOption('[aria-label=outcome]', 'delivered');
     await expect
@@ -46,7 +46,7 @@ describe.skipIf(!has('chromium'))('an on-call engineer', { concurrent: false }, 
     expect(await page.innerText('dialog .sent-parts')).toMatch(
       /^HighErrorRate · firing.*service\s+search-api/s,
     );
-    expect(await screenProblems(page, 'message')).toEqual([]);
+    expect(await screenDefects(page, 'message')).toEqual([]);
     await page.click('text=Show the raw request');
     expect(await page.innerText('dialog pre')).toContain('"receiver": "oncall-pager"');
     await page.click('text=Who else was notified?');
@@ -61,7 +61,7 @@ describe.skipIf(!has('chromium'))('an on-call engineer', { concurrent: false }, 
     await page.keyboard.press('Enter');
     expect(await page.innerText('.chips')).toContain('team="search"');
     await page.keyboard.press('Control+k');
-    expect(await screenProblems(page, 'palette')).toEqual([]);
+    expect(await screenDefects(page, 'palette')).toEqual([]);
     await page.keyboard.type('pager\n');
     await page.waitForURL(/delivery\?receiver=oncall-pager$/);
   });
@@ -76,7 +76,7 @@ describe.skipIf(!has('chromium'))('an on-call engineer', { concurrent: false }, 
     });
     await page.reload();
     await page.waitForSelector('text=Needs attention: 2 of 3 replicas, alertmanager-2 sends first');
-    expect(await screenProblems(page, 'cluster')).toEqual([]);
+    expect(await screenDefects(page, 'cluster')).toEqual([]);
     await page.click('button:text("Dismiss")');
     await page.waitForSelector('.pill:has-text("2 of 2 replicas")');
   });
@@ -101,7 +101,7 @@ describe.skipIf(!has('chromium'))('an on-call engineer', { concurrent: false }, 
     expect(await page.innerText('.replay')).toMatch(
       /Trust: .*Other destinations.*search-chat.*oncall-pager/s,
     );
-    expect(await screenProblems(page, 'replay')).toEqual([]);
+    expect(await screenDefects(page, 'replay')).toEqual([]);
     await page.click('text=Discard my changes');
     await page.getByLabel('What to change').selectOption('A whole configuration');
     await page.fill(
@@ -113,7 +113,7 @@ describe.skipIf(!has('chromium'))('an on-call engineer', { concurrent: false }, 
     await page.waitForSelector('text=The configuration is valid');
     expect(await page.innerText('.lab-messages')).toMatch(/^oncall-pager(?!.*search-chat)/s);
     await page.waitForSelector('.replay :text("Other destinations")', { timeout: 90_000 });
-    expect(await screenProblems(page, 'lab')).toEqual([]);
+    expect(await screenDefects(page, 'lab')).toEqual([]);
 
     const [startsAt, endsAt] = [3, 2].map((days) => new Date(Date.now() - days * 86_400_000).toISOString());
     await replicaAt(replicas, 2).post('alerts', [{ labels: { alertname: 'LongAgo' }, startsAt, endsAt }]);

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { openTab, screenProblems, startBrowser } from '../support/browser.ts';
+import { openTab, screenDefects, startBrowser } from '../support/browser.ts';
 import {
   planCluster,
   replicaAt,
@@ -134,7 +134,7 @@ describe.skipIf(!has('chromium') || !has('prometheus') || !has('alertmanager') |
       await page.waitForSelector('tr:has-text("HighErrorRate") .is-firing');
       await page.waitForSelector('text=Several series have the same labels:');
       expect(await page.innerText('tbody tr')).toMatch(/failing\s+ErrorBudgetBurn[^]*all 2/);
-      expect(await screenProblems(page, 'rules')).toEqual([]);
+      expect(await screenDefects(page, 'rules')).toEqual([]);
       await page.click('text=ElevatedErrorRate');
       await page.waitForSelector('text=shop.yml. It can only be changed there.');
       expect(await page.locator('.page-head button').allInnerTexts()).toEqual(['Silence', 'Copy as YAML']);
@@ -156,7 +156,7 @@ describe.skipIf(!has('chromium') || !has('prometheus') || !has('alertmanager') |
       expect(await page.innerText('.alert-chart')).toMatch(
         /1 series, threshold 0.05[^]*Data source: prometheus/,
       );
-      expect(await screenProblems(page, 'alert-of-rule')).toEqual([]);
+      expect(await screenDefects(page, 'alert-of-rule')).toEqual([]);
       await page.click('text=Open the rule');
       await page.waitForSelector('.rule-definition');
     });
@@ -181,7 +181,7 @@ describe.skipIf(!has('chromium') || !has('prometheus') || !has('alertmanager') |
       expect(new Set(await Promise.all(links.map((link) => link.getAttribute('href'))))).toEqual(
         new Set(['https://wiki.test/a', alert.generatorURL]),
       );
-      expect(await screenProblems(page, 'alert-of-prometheus')).toEqual([]);
+      expect(await screenDefects(page, 'alert-of-prometheus')).toEqual([]);
       const query = new URLSearchParams({ source: alert.generatorURL }).toString();
       expect(await (await fetch(`${open.url}/api/v1/tocsin/alert-chart?${query}`)).text()).toContain(
         'requires a login',
@@ -208,13 +208,13 @@ describe.skipIf(!has('chromium') || !has('prometheus') || !has('alertmanager') |
       await page.keyboard.type('/ 1 > 0.1');
       await page.click('button:text-is("Preview")');
       await page.waitForSelector('text=threshold 0.1');
-      expect(await screenProblems(page, 'rule-editor')).toEqual([]);
+      expect(await screenDefects(page, 'rule-editor')).toEqual([]);
       await page.click('button:text-is("Save")');
       await page.waitForSelector('.rule-versions li:has-text("by alice"):has-text("/ 1 > 0.1")');
       await page.click('button:text-is("Restore")');
       await page.click('dialog button:text-is("Restore")');
       await page.waitForSelector('.rule-definition:has-text("> 0.05")');
-      expect(await screenProblems(page, 'rule')).toEqual([]);
+      expect(await screenDefects(page, 'rule')).toEqual([]);
       expect(pageErrors).toEqual([]);
     });
 
@@ -223,7 +223,7 @@ describe.skipIf(!has('chromium') || !has('prometheus') || !has('alertmanager') |
       expect(await page.innerText('.rules-none')).toContain(
         `--alertmanager.url=${replicaAt(replicas, 0).url}`,
       );
-      expect(await screenProblems(page, 'rules-none')).toEqual([]);
+      expect(await screenDefects(page, 'rules-none')).toEqual([]);
     });
 
     it('refuses a Prometheus Alertmanager in a second cluster, and says why', async () => {
@@ -263,7 +263,7 @@ describe.skipIf(!has('chromium') || !has('prometheus') || !has('alertmanager') |
       const warning = ':has-text("Cannot confirm that rules are evaluated")';
       await page.goto(front.url);
       await page.waitForSelector(`.doubt${warning}:has-text("No scheduler answers")`);
-      expect(await screenProblems(page, 'now-doubt')).toEqual([]);
+      expect(await screenDefects(page, 'now-doubt')).toEqual([]);
       await page.goto(`${front.url}/handover`);
       await page.waitForSelector(`.notice${warning}`);
       // Nothing fires in this selection.

@@ -2,7 +2,7 @@
 import type { ShownSilence, SilencePage } from '@tocsin/api';
 import type { Page } from 'playwright-core';
 import { describe, expect, it } from 'vitest';
-import { openTab, screenProblems, startBrowser } from '../support/browser.ts';
+import { openTab, screenDefects, startBrowser } from '../support/browser.ts';
 import { planCluster, replicaAt, startReplica, type Replica } from '../support/cluster.ts';
 import { beginIncident, startShop } from '../support/incident.ts';
 import { has, stageOfTest } from '../support/processes.ts';
@@ -36,7 +36,7 @@ async function silenceTheDeploy(page: Page, other: Replica): Promise<void> {
   expect(await page.innerText('.silence-impact')).toMatch(/3 services, 2 teams[^]*from oncall-pager/);
   await page.keyboard.insertText('Deploy 2026.12.23-2, DEP-881');
   await page.fill('[name=owner]', 'nina');
-  expect(await screenProblems(page, 'drawer')).toEqual([]);
+  expect(await screenDefects(page, 'drawer')).toEqual([]);
   await page.keyboard.press('Enter');
   await expect
     .poll(() => current(other), PATIENT)
@@ -86,7 +86,7 @@ async function planAndManage(page: Page, replica: Replica): Promise<void> {
   expect(await page.getAttribute('a:text("DEP-881")', 'href')).toBe('https://jira.test/DEP-881');
 
   for (const text of ['DEP-881', 'legacy']) await page.check(`tr:has-text("${text}") input`);
-  expect(await screenProblems(page, 'silences')).toEqual([]);
+  expect(await screenDefects(page, 'silences')).toEqual([]);
   await page.click('.silence-bulk >> text=4h');
   await page.waitForSelector('tr:has-text("legacy"):has-text("in 4h")');
   await page.click('text=Expire now');

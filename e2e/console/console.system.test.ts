@@ -1,6 +1,6 @@
 /** The console in Debian's Chromium, during an incident in a cluster of three replicas. */
 import { describe, expect, it } from 'vitest';
-import { openTab, screenProblems, startBrowser } from '../support/browser.ts';
+import { openTab, screenDefects, startBrowser } from '../support/browser.ts';
 import { replicaAt } from '../support/cluster.ts';
 import { beginIncident, startShop } from '../support/incident.ts';
 import { HOST, freePort, has, stageOfTest, until } from '../support/processes.ts';
@@ -187,7 +187,7 @@ describe.skipIf(!has('chromium'))('the console', () => {
     expect(scriptBytes).toBeGreaterThan(0);
     expect(scriptBytes).toBeLessThan(SCRIPT_BYTES_MAX);
     await page.click('.row');
-    expect(await screenProblems(page, 'now')).toEqual([]);
+    expect(await screenDefects(page, 'now')).toEqual([]);
     for (const [name, path] of Object.entries({
       filtered: '/?filter=team%3D"search"',
       inhibited: '/?suppressed=true&only=inhibited',
@@ -195,7 +195,7 @@ describe.skipIf(!has('chromium'))('the console', () => {
     })) {
       await page.goto(url + path);
       await page.waitForSelector('main h1');
-      expect(await screenProblems(page, name)).toEqual([]);
+      expect(await screenDefects(page, name)).toEqual([]);
     }
     expect(pageErrors).toEqual([]);
   });
@@ -271,17 +271,17 @@ describe.skipIf(!has('chromium'))('the console', () => {
     expect(await page.innerText('.notice.bad')).toMatch(/was refused[^]*group_wait[^]*soon/);
     expect(await page.innerText('.cluster-yaml')).toContain('smtp_auth_password: <secret>');
     expect(await page.content()).not.toContain('hunter2');
-    expect(await screenProblems(page, 'configuration')).toEqual([]);
+    expect(await screenDefects(page, 'configuration')).toEqual([]);
 
     await page.click('text=Audit trail');
     await page.waitForSelector('.cluster-audit tr:has-text("reload"):has-text("failed")');
     expect(await page.innerText('main')).toContain('Records may be missing');
-    expect(await screenProblems(page, 'audit')).toEqual([]);
+    expect(await screenDefects(page, 'audit')).toEqual([]);
     await page.selectOption('select[aria-label=Result]', 'done');
     await page.waitForSelector('.cluster-audit tr:has-text("reload")', { state: 'detached' });
     await page.click('text=silence.save');
     expect(await page.innerText('.cluster-record')).toContain('"comment": "<b>why</b>"');
-    expect(await screenProblems(page, 'audit-record')).toEqual([]);
+    expect(await screenDefects(page, 'audit-record')).toEqual([]);
     expect(pageErrors).toEqual([]);
   });
 });

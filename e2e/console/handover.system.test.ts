@@ -1,7 +1,7 @@
 /** A shift in the console, from the calm before an incident to the handover, and an incident with 100,000 alerts. */
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openTab, screenProblems, startBrowser } from '../support/browser.ts';
+import { openTab, screenDefects, startBrowser } from '../support/browser.ts';
 import { replicaAt } from '../support/cluster.ts';
 import { startFlood } from '../support/flood.ts';
 import { beginIncident, startShop } from '../support/incident.ts';
@@ -94,7 +94,7 @@ describe.skipIf(!has('chromium'))('a shift in the console', () => {
       expect.stringMatching(/6 episodes[^]*ReplicationLag.*1h 3\dm[^]*DiskFull[^]*QueueBacklog/),
       expect.stringMatching(/QueueBacklog.*fired again 3 times/),
     ]);
-    expect(await screenProblems(page, 'handover')).toEqual([]);
+    expect(await screenDefects(page, 'handover')).toEqual([]);
     await page.click('a:has-text("QueueBacklog")');
     await page.waitForSelector('text=This alert fired 4 times');
 
@@ -106,7 +106,7 @@ describe.skipIf(!has('chromium'))('a shift in the console', () => {
     expect(await page.innerText('.replay')).toMatch(
       /Trust: .*Rules.*Receivers.*Teams.*Alerts that reached nobody/s,
     );
-    expect(await screenProblems(page, 'history')).toEqual([]);
+    expect(await screenDefects(page, 'history')).toEqual([]);
     await page.fill('.history-search input', 'backlog');
     await page.keyboard.press('Enter');
     await page.waitForSelector('text=4 episodes in 7 days');

@@ -1,7 +1,7 @@
 import { chmodSync, writeFileSync } from 'node:fs';
 import type { Page } from 'playwright-core';
 import { expect, it } from 'vitest';
-import { openTab, screenProblems, startBrowser } from '../support/browser.ts';
+import { openTab, screenDefects, startBrowser } from '../support/browser.ts';
 import { hasPostgres } from '../support/database.ts';
 import { has, HOST, stageOfTest } from '../support/processes.ts';
 import { freeOffset, startDemo } from './start.ts';
@@ -70,10 +70,10 @@ async function createContactPoint(page: Page, hook: string): Promise<void> {
   await page.getByLabel('url (required)', { exact: true }).fill(hook);
   await sendTest(page);
   await sees(page, 'warehouse accepted the test message');
-  expect(await screenProblems(page, 'contact-point')).toEqual([]);
+  expect(await screenDefects(page, 'contact-point')).toEqual([]);
   await press(page, 'Save');
   await sees(page, 'warehouse is saved and loaded');
-  expect(await screenProblems(page, 'contact-points')).toEqual([]);
+  expect(await screenDefects(page, 'contact-points')).toEqual([]);
 }
 
 /** The message at the end shows that the secret URL and the colleague's title have both survived. */
@@ -89,7 +89,7 @@ async function editContactPointTogether(page: Page, colleague: Page): Promise<vo
   await sees(colleague, 'warehouse is saved and loaded');
   await press(page, 'Save');
   await sees(page, /title is now Stock is low/);
-  expect(await screenProblems(page, 'contact-point-conflict')).toEqual([]);
+  expect(await screenDefects(page, 'contact-point-conflict')).toEqual([]);
   await press(page, 'Apply my changes to the new version');
   await press(page, 'Save');
   await page.getByRole('row', { name: 'warehouse' }).getByRole('link', { name: 'Edit' }).click();
@@ -112,7 +112,7 @@ async function addRouteTogether(page: Page, colleague: Page): Promise<void> {
   await sees(colleague, 'The routes are saved and loaded');
   await press(page, 'Save');
   await page.getByRole('figure', { name: 'Saved in the meantime' }).getByText('billing').waitFor();
-  expect(await screenProblems(page, 'lab-conflict')).toEqual([]);
+  expect(await screenDefects(page, 'lab-conflict')).toEqual([]);
   await add(page, 'billing', 'shop-chat');
   await press(page, 'Continue with my text');
   await press(page, 'Save');
@@ -153,7 +153,7 @@ async function createRule(page: Page): Promise<void> {
   await sees(page, 'warehouse would be notified');
   const chart = page.getByRole('img', { name: /over time/ });
   await chart.waitFor();
-  expect(await screenProblems(page, 'new-rule')).toEqual([]);
+  expect(await screenDefects(page, 'new-rule')).toEqual([]);
   await press(page, 'Save');
   await page.getByRole('heading', { name: 'LowStock', level: 1 }).waitFor();
   await sees(page, /2 series, threshold 10/);

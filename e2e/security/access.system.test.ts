@@ -16,7 +16,7 @@ import {
 } from '../../libs/transport/src/testing/secured-server.ts';
 import { hasPostgres, startDatabase } from '../support/database.ts';
 import { CLIENT_SECRET, startOpenIdServer } from '../support/openid-server.ts';
-import { openTab, screenProblems, startBrowser } from '../support/browser.ts';
+import { openTab, screenDefects, startBrowser } from '../support/browser.ts';
 import { planCluster, replicaAt, startReplica, type Replica } from '../support/cluster.ts';
 import { incidentAlerts } from '../support/incident.ts';
 import { HOST, freePort, has, stageOfTest, type Stage } from '../support/processes.ts';
@@ -108,7 +108,7 @@ async function seeTheBanner(stage: Stage, page: Page): Promise<number> {
   ]);
   await page.goto(`http://${HOST}:${port}`);
   expect(await page.innerText('.access-banner')).toContain('Anyone on the network');
-  expect(await screenProblems(page, 'open')).toEqual([]);
+  expect(await screenDefects(page, 'open')).toEqual([]);
   return port;
 }
 
@@ -138,7 +138,7 @@ it.skipIf(!has('chromium') || !hasPostgres())(
     const { page, pageErrors } = await openTab(browser);
     await page.goto(`${url}/?suppressed=true`);
     await page.waitForSelector('text=Sign in to see alerts');
-    expect(await screenProblems(page, 'sign-in')).toEqual([]);
+    expect(await screenDefects(page, 'sign-in')).toEqual([]);
     await signIn(page, 'ann+team-network');
     await page.waitForSelector('.row .name');
     expect(page.url()).toBe(`${url}/?suppressed=true`);
@@ -148,7 +148,7 @@ it.skipIf(!has('chromium') || !hasPostgres())(
     ]);
     await page.click('.account-button');
     expect(await page.innerText('#account')).toMatch(/ann@example.org[^]*Responder for team="network"/);
-    expect(await screenProblems(page, 'account')).toEqual([]);
+    expect(await screenDefects(page, 'account')).toEqual([]);
     await page.keyboard.press('Escape');
 
     // No screen makes a request that is refused, and the drawer adds the matcher of the grant.

@@ -42,7 +42,7 @@ export async function openTab(browser: Browser, options: BrowserContextOptions =
 }
 
 /** Returns the serious and critical accessibility problems that axe finds, one per line. */
-async function accessibilityProblems(page: Page, rules?: readonly string[]): Promise<readonly string[]> {
+async function accessibilityDefects(page: Page, rules?: readonly string[]): Promise<readonly string[]> {
   // The legacy mode does not open a second tab, which is only needed for frames.
   const axe = new AxeBuilder({ page }).setLegacyMode().options({ resultTypes: ['violations'] });
   const { violations } = await (rules === undefined ? axe : axe.withRules([...rules])).analyze();
@@ -69,7 +69,7 @@ const LOOKS = [
  * Checks the open page in light, dark and phone size without loading it again: accessibility, width and the number of
  * elements. Returns one line per problem. If `SCREENSHOTS` names a folder, it saves `NAME-light.png` and so on there.
  */
-export async function screenProblems(page: Page, name: string): Promise<readonly string[]> {
+export async function screenDefects(page: Page, name: string): Promise<readonly string[]> {
   const before = page.viewportSize() ?? DESKTOP;
   const folder = process.env['SCREENSHOTS'];
   const elements = await page.locator('*').count();
@@ -79,9 +79,7 @@ export async function screenProblems(page: Page, name: string): Promise<readonly
     await page.setViewportSize(size);
     if (folder !== undefined)
       await page.screenshot({ path: `${folder}/${name}-${look}.png`, caret: 'initial' });
-    found.push(
-      ...(await accessibilityProblems(page, rules)).map((problem) => `${name}, ${look}: ${problem}`),
-    );
+    found.push(...(await accessibilityDefects(page, rules)).map((defect) => `${name}, ${look}: ${defect}`));
     const wider = await overflow(page);
     if (wider > 0) found.push(`${name}, ${look}: ${wider} px too wide`);
   }

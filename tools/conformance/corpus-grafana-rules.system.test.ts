@@ -24,7 +24,7 @@ import { corpusDir } from './corpus.ts';
 const corpus = join(corpusDir, 'grafana');
 const ATTEMPTS_MAX = 200;
 const TIMES = [NOON - 60_000, NOON];
-const EXPECTED_PROBLEM = new RegExp(
+const EXPECTED_ERROR = new RegExp(
   [
     // These rules set `queryType: instant`, which only Loki knows. They fail in Grafana, too.
     'nyks-monitoring: (Chain Halted|Node Has No Peers): Error the condition is a time series',
@@ -100,7 +100,7 @@ async function answerOf(query: GrafanaQuery, labels: Labels, values: readonly nu
 }
 
 /** Returns what is wrong with the rule, or undefined. */
-async function problemOf(rule: GrafanaAlertRule, pipeline: Pipeline): Promise<string | undefined> {
+async function errorOf(rule: GrafanaAlertRule, pipeline: Pipeline): Promise<string | undefined> {
   const templates = [...rule.labels.values, ...rule.annotations.values].join();
   const names = [...templates.matchAll(/(?:\$labels|\.Labels)(?:\.| ")([\w.]+)/g)].map(
     ([, name = '']) => name,
@@ -139,7 +139,7 @@ async function problemOf(rule: GrafanaAlertRule, pipeline: Pipeline): Promise<st
 it.skipIf(!existsSync(corpus))(
   'fires the Grafana rules of the corpus, with expanded templates',
   async () => {
-    const problems: string[] = [];
+    const errors: string[] = [];
     let evaluated = 0;
     for (const folder of readdirSync(corpus).sort()) {
       for (const file of await provisioningFilesIn(join(corpus, folder))) {
@@ -150,13 +150,13 @@ it.skipIf(!existsSync(corpus))(
           const pipeline = new Pipeline(rule.data, rule.condition);
           if (!pipeline.sources.every(typeOf)) continue;
           evaluated++;
-          const problem = await problemOf(rule, pipeline).catch(String);
-          if (problem !== undefined) problems.push(`${folder}: ${rule.name}: ${problem}`);
+          const text = await errorOf(rule, pipeline).catch(String);
+          if (text !== undefined) errors.push(`${folder}: ${rule.name}: ${text}`);
         }
       }
     }
     expect(evaluated).toBeGreaterThan(100);
-    expect(problems.filter((problem) => !EXPECTED_PROBLEM.test(problem))).toEqual([]);
+    expect(errors.filter((text) => !EXPECTED_ERROR.test(text))).toEqual([]);
   },
   120_000,
 );

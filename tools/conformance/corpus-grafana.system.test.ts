@@ -31,15 +31,15 @@ const VARIABLE = /\$(?:__env)?\{?([A-Z][A-Z0-9_]+)\b/g;
  * Grafana refuses these parts, too, or they are placeholders that cannot work anywhere. Exports refer to contact points
  * and mute timings that are not in the folder.
  */
-const EXPECTED_PROBLEM = new RegExp(
+const EXPECTED_ERROR = new RegExp(
   [
     'expected a datasourceUid|expected a relativeTimeRange|uid: expected|uid "" is repeated',
     'one of .* must be configured|"secure_settings" is ignored|unsupported scheme "" for URL',
     '(contact point|mute timing) ".*" does not exist',
   ].join('|'),
 );
-const unexpected = (problems: readonly string[]): readonly string[] =>
-  problems.filter((line) => !EXPECTED_PROBLEM.test(line));
+const unexpected = (errors: readonly string[]): readonly string[] =>
+  errors.filter((line) => !EXPECTED_ERROR.test(line));
 const valueOf = (name: string): string =>
   /URL|HOOK/.test(name) ? `http://${name.toLowerCase().replaceAll('_', '-')}.test/` : '12345';
 
@@ -48,10 +48,10 @@ async function textsIn(folder: string): Promise<readonly { readonly file: string
   return files.map((file) => ({ file, text: readFileSync(file, 'utf8') }));
 }
 
-async function alertmanagerProblems(folder: string): Promise<readonly string[]> {
+async function alertmanagerErrors(folder: string): Promise<readonly string[]> {
   const flags = { configFile: '', provisioningPath: folder, tenantsPath: '', tenantsLimitsFile: '' };
   const written = await alertmanagerFiles(flags, new WatchedFiles()).readConfiguration();
-  const { problems } = await checkedConfiguration(
+  const { brokenParts: errors } = await checkedConfiguration(
     written,
     { mode: 'fallback' },
     {
@@ -60,7 +60,7 @@ async function alertmanagerProblems(folder: string): Promise<readonly string[]> 
       settingsError: (type, json) => settingsError(type, json, { readDocument: readYaml }),
     },
   );
-  return problems;
+  return errors;
 }
 
 const http = outboundHttp();
@@ -93,14 +93,14 @@ function dataSourcesOf(provisioning: Awaited<ReturnType<typeof textsIn>>): {
   return { file: 'sources.yml', text: JSON.stringify({ datasources }) };
 }
 
-async function schedulerProblems(folder: string): Promise<readonly string[]> {
+async function schedulerErrors(folder: string): Promise<readonly string[]> {
   const provisioning = await textsIn(folder);
-  const { problems } = loadRuleSet(
+  const { errors } = loadRuleSet(
     { dataSources: dataSourcesOf(provisioning), rules: [], provisioning },
     new RuleBook(),
     { ...sources, readDocument: readYaml, settings: schedulerDefaults },
   );
-  return problems;
+  return errors;
 }
 
 /** Returns all objects in a value that describe a query. */
@@ -133,8 +133,8 @@ describe.skipIf(folders.length === 0)('a provisioning folder that Grafana accept
     const folder = join(corpus, name);
     for (const { text } of await textsIn(folder))
       for (const [, variable = ''] of text.matchAll(VARIABLE)) vi.stubEnv(variable, valueOf(variable));
-    const problems = [...(await alertmanagerProblems(folder)), ...(await schedulerProblems(folder))];
-    expect(unexpected(problems)).toEqual([]);
+    const errors = [...(await alertmanagerErrors(folder)), ...(await schedulerErrors(folder))];
+    expect(unexpected(errors)).toEqual([]);
     const texts = await textsIn(folder);
     const files = [...texts, dataSourcesOf(texts)].map((each) => ({
       ...each,
@@ -146,8 +146,8 @@ describe.skipIf(folders.length === 0)('a provisioning folder that Grafana accept
       { sources, hasMailServer: true },
     );
     const reported = findings.filter(({ kind }) => kind === 'broken' || kind === 'error');
-    expect(reported.map(({ message }) => problems.some((problem) => problem.endsWith(message)))).toEqual(
-      problems.map(() => true),
+    expect(reported.map(({ message }) => errors.some((error) => error.endsWith(message)))).toEqual(
+      errors.map(() => true),
     );
   });
 });

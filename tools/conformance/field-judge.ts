@@ -48,15 +48,15 @@ function ruleSetOf(format: Format, document: DocNode): RuleSet {
 }
 
 function inScheduler(format: Format, document: DocNode): Loaded {
-  const { files, groups, problems, sources, warnings } = ruleSetOf(format, document);
+  const { files, groups, errors, sources, warnings } = ruleSetOf(format, document);
   const [file] = files.values();
   const configs = [...sources.values()].map(({ config }) => config);
   return {
     result:
-      format === 'rules' && problems.length > 0
+      format === 'rules' && errors.length > 0
         ? undefined
         : textOf([groups.map(({ group }) => group), file?.deletedUids, configs]),
-    reports: [...problems, ...warnings, ...(file?.warnings ?? [])],
+    reports: [...errors, ...warnings, ...(file?.warnings ?? [])],
   };
 }
 
@@ -93,14 +93,14 @@ async function inAlertmanager(format: Format, document: DocNode): Promise<Loaded
     rendered: '',
     provisioned: '',
     templateSet: '',
-    problems: '',
+    errors: '',
     warnings: '',
     warningDetails: '',
   };
   const timeIntervals = loaded.timeIntervals.map((each) => [each.name, TIMES.map((at) => each.contains(at))]);
   return {
     result: textOf({ ...loaded, ...copies, timeIntervals }),
-    reports: [...loaded.problems, ...loaded.warnings],
+    reports: [...loaded.brokenParts, ...loaded.warnings],
   };
 }
 

@@ -59,4 +59,4 @@ async function readProvisioning(folder: string): Promise<ConfigurationFiles['pro
 }
 
 export const textOf = (file: string): Promise<FileText> =>
-  readTextFile(file).catch((cause: unknown) => ({ problem: messageOf(cause) }));
+  readTextFile(file).catch((cause: unknown) => ({ error: messageOf(cause) }));

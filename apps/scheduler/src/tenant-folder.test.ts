@@ -26,8 +26,8 @@ it('finds tenants by their files and by Grafana organisations, which keep a file
     nodeTimers(),
   );
   const found = async (): Promise<unknown> => {
-    const { problems, tenants } = await folder.list();
-    const paths: Record<string, unknown> = { problems: problems.length };
+    const { errors, tenants } = await folder.list();
+    const paths: Record<string, unknown> = { errors: errors.length };
     for (const [tenant, source] of tenants) {
       const { dataSources, provisioning, rules } = await source.load();
       paths[tenant] = [dataSources, rules, provisioning].flat().map(({ file }) => relative(root, file));
@@ -39,7 +39,7 @@ it('finds tenants by their files and by Grafana organisations, which keep a file
     1: ['grafana/datasources/first.yml', 'grafana/alerting/both.yml'],
     2: ['grafana/alerting/both.yml'],
   };
-  expect(await found()).toEqual({ ...expected, problems: 0 });
+  expect(await found()).toEqual({ ...expected, errors: 0 });
   write('grafana/alerting/both.yml', 'groups: [');
-  expect(await found()).toEqual({ ...expected, problems: 1 });
+  expect(await found()).toEqual({ ...expected, errors: 1 });
 });

@@ -47,18 +47,18 @@ export class TenantFolder {
 
   async list(): Promise<TenantList> {
     const { provisioningPath: grafana, tenantsLimitsFile, tenantsPath } = this.#flags;
-    const problems: string[] = [];
+    const errors: string[] = [];
     const own = new Map<string, string>();
     for (const name of await namesIn(tenantsPath)) {
       const tenant = YAML_FILE.exec(name)?.[1];
       const file = join(tenantsPath, name);
       if (tenant === undefined || resolve(file) === resolve(tenantsLimitsFile)) continue;
-      if (own.has(tenant)) problems.push(`${file}: ignored, because ${own.get(tenant)} has the same tenant`);
+      if (own.has(tenant)) errors.push(`${file}: ignored, because ${own.get(tenant)} has the same tenant`);
       else own.set(tenant, file);
     }
     const [sources, rules] = [
-      await this.#byOrganisation(grafana === '' ? [] : await dataSourceFilesIn(grafana), problems),
-      await this.#byOrganisation(grafana === '' ? [] : await provisioningFilesIn(grafana), problems),
+      await this.#byOrganisation(grafana === '' ? [] : await dataSourceFilesIn(grafana), errors),
+      await this.#byOrganisation(grafana === '' ? [] : await provisioningFilesIn(grafana), errors),
     ];
     const tenants = new Map<string, ConfigurationSource>();
     for (const tenant of new Set([...own.keys(), ...sources.keys(), ...rules.keys()])) {
@@ -73,14 +73,14 @@ export class TenantFolder {
       tenantsLimitsFile === ''
         ? undefined
         : { file: tenantsLimitsFile, text: await readTextFile(tenantsLimitsFile) };
-    return { tenants, problems, limits };
+    return { tenants, errors, limits };
   }
 
   /** Returns the content of all files, to notice changes. */
   async contents(): Promise<unknown> {
-    const { limits, problems, tenants } = await this.list();
+    const { limits, errors, tenants } = await this.list();
     const files = [...tenants].map(async ([name, each]) => [name, await each.load().catch(messageOf)]);
-    return [limits, problems, await Promise.all(files)];
+    return [limits, errors, await Promise.all(files)];
   }
 
   /** Only a few tenants are read at once, so that thousands of them need few file descriptors. */
@@ -92,7 +92,7 @@ export class TenantFolder {
     return done;
   }
 
-  async #byOrganisation(files: readonly string[], problems: string[]): Promise<Map<string, string[]>> {
+  async #byOrganisation(files: readonly string[], errors: string[]): Promise<Map<string, string[]>> {
     const found = new Map<string, string[]>();
     for (const file of files) {
       try {
@@ -100,7 +100,7 @@ export class TenantFolder {
         if (this.#organisations.get(file)?.text !== text)
           this.#organisations.set(file, { text, names: this.#organisationsIn(text) });
       } catch (cause) {
-        problems.push(`${file}: ${messageOf(cause)}`);
+        errors.push(`${file}: ${messageOf(cause)}`);
       }
       for (const name of this.#organisations.get(file)?.names ?? []) append(found, name, file);
     }

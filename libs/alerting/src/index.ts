@@ -58,7 +58,7 @@ export {
   provisionedOrganisations,
   templateText,
 } from './grafana/provisioning.ts';
-export { hasRuleSettings, namedPolicies, ruleProblems } from './grafana/rule-routes.ts';
+export { hasRuleSettings, namedPolicies, ruleErrors } from './grafana/rule-routes.ts';
 export { loadUsableParts } from './grafana/usable-parts.ts';
 export type { ComposedConfiguration, ProvisioningFile } from './grafana/provisioning.ts';
 export { entryOf, itemsOf, nameOf } from './grafana/nodes.ts';

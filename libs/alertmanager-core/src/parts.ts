@@ -18,7 +18,7 @@ import type {
 export interface BuiltMessage {
   readonly text: string;
   /** Templates that failed, or why there is no text. */
-  readonly problems: readonly string[];
+  readonly errors: readonly string[];
 }
 
 /**
@@ -47,7 +47,7 @@ export interface AlertmanagerParts extends Seams {
   /** Names that stand for further receivers replicas. Absent if there are none. */
   readonly receiversDns?: ReceiversDns;
   /** State of the connections to schedulers and receivers, for `tocsin doctor`. Absent if it is unknown. */
-  readonly serviceLinks?: { readonly problems: readonly string[] };
+  readonly serviceLinks?: { readonly errors: readonly string[] };
   /** Stores all decisions, and answers `/api/v2/tocsin/events`. */
   readonly events: EventLog;
   /**

@@ -200,8 +200,8 @@ export type Decision =
       /** Set if the notification was part of a digest: the number of notifications in it. */
       readonly digestOf?: number;
       /** What went wrong nevertheless, for example that a template failed. */
-      readonly problem?: string;
-      /** The message may not have arrived, and `problem` says why. */
+      readonly warning?: string;
+      /** The message may not have arrived, and `warning` says why. */
       readonly isUnconfirmed?: true;
     } & AboutNotification &
       Batch)

@@ -29,5 +29,5 @@ it('builds a message with its templates and without its secrets', async () => {
 });
 
 it('names a template that fails', async () => {
-  expect((await built('{{ template "nowhere" . }}')).problems.join()).toContain('nowhere');
+  expect((await built('{{ template "nowhere" . }}')).errors.join()).toContain('nowhere');
 });

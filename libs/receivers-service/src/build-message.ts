@@ -11,10 +11,10 @@ export async function buildMessage(
   settingsJson: string,
   request: NotifyRequest,
   readDocument: ReadDeps['readDocument'],
-): Promise<{ readonly text: string; readonly problems: readonly string[] }> {
+): Promise<{ readonly text: string; readonly errors: readonly string[] }> {
   const definition = integrations.get(integration);
   // The service behind a gRPC integration builds its messages itself.
-  if (definition === undefined || integration === 'grpc') return { text: '', problems: [] };
+  if (definition === undefined || integration === 'grpc') return { text: '', errors: [] };
   const context = { ...NOWHERE, clock: { ...NOWHERE.clock, wall: () => request.askedAtMs ?? 0 } };
   try {
     const sender = definition.read(settingsJson, { readDocument, environment: () => undefined });
@@ -22,9 +22,9 @@ export async function buildMessage(
       { ...request, wantsMessage: true },
       context,
     );
-    return { text: message, problems: templateFailures };
+    return { text: message, errors: templateFailures };
   } catch (error) {
-    if (error instanceof AppError) return { text: '', problems: [error.message] };
+    if (error instanceof AppError) return { text: '', errors: [error.message] };
     throw error;
   }
 }

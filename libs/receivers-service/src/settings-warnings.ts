@@ -78,19 +78,19 @@ async function judge(
   settings: Settings,
   { context, requests }: { readonly requests: readonly NotifyRequest[]; readonly context: SendContext },
 ): Promise<readonly string[]> {
-  const problems = new Set<string>();
+  const errors = new Set<string>();
   for (const request of requests) {
     const failed = onAppError(({ message }) => ({ templateFailures: [message] }));
     const { templateFailures = [] } = await sender.notify(request, context).catch(failed);
-    for (const problem of templateFailures) problems.add(problem);
+    for (const error of templateFailures) errors.add(error);
   }
-  return [...problems].filter((problem) => !dependsOnAlerts(problem, settings));
+  return [...errors].filter((error) => !dependsOnAlerts(error, settings));
 }
 
 /** Most problems that do not depend on alerts begin with the name of the setting. */
-function dependsOnAlerts(problem: string, settings: Settings): boolean {
-  if (problem.startsWith('failed to template ') || problem === NO_MAIL_SERVER) return false;
-  const [name = ''] = /^\w+/.exec(problem) ?? [];
+function dependsOnAlerts(error: string, settings: Settings): boolean {
+  if (error.startsWith('failed to template ') || error === NO_MAIL_SERVER) return false;
+  const [name = ''] = /^\w+/.exec(error) ?? [];
   return !Object.hasOwn(settings, name) || JSON.stringify(settings[name]).includes('{{');
 }
 

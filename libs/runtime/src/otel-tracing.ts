@@ -64,7 +64,7 @@ export function routeDiagnostics({ env, logger }: TracingOptions): void {
     if (performance.now() - warnedAt < WARNING_INTERVAL_MS) return;
     warnedAt = performance.now();
     logger.warn('OpenTelemetry reports a problem; check the OTEL_ variables and the collector', {
-      problem: [message, ...details.map(String)].join(' '),
+      err: [message, ...details.map(String)].join(' '),
     });
   };
   const quiet = (): void => undefined;

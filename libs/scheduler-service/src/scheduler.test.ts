@@ -531,7 +531,7 @@ describe('a reload', () => {
     const world = new World([groupOf()]);
     const scheduler = await world.start();
     world.setRules(
-      { file: 'rules.yml', dataSource: '', text: { problem: 'rules.yml: this process may not read it' } },
+      { file: 'rules.yml', dataSource: '', text: { error: 'rules.yml: this process may not read it' } },
       {
         file: 'good.yml',
         dataSource: '',

@@ -105,7 +105,7 @@ export interface SchedulerParts extends Seams {
   /** If missing, this scheduler evaluates all groups, even if there are others. */
   readonly sharing?: Sharing;
   /** Returns what `tocsin doctor` reports in addition to the invalid files of this tenant. */
-  readonly problemsOfTenants?: () => readonly string[];
+  readonly errorsOfTenants?: () => readonly string[];
   readonly shareProbe?: ShareProbe;
   /** For regular checks, which may come a little earlier or later. */
   readonly checkTimers?: Timers;
@@ -305,8 +305,8 @@ class RunningScheduler {
       isReady: this.#isReady,
       invalidFiles: [
         ...this.#reloadErrors,
-        ...this.#ruleSet.problems,
-        ...(this.#parts.problemsOfTenants?.() ?? []),
+        ...this.#ruleSet.errors,
+        ...(this.#parts.errorsOfTenants?.() ?? []),
       ],
       isEvaluating: this.#parts.settings.isEvaluating,
       rulesHash: rulesHashOf(this.#files, book.revision),
@@ -497,7 +497,7 @@ class RunningScheduler {
       // Not awaited, because it triggers another load.
       void this.#deleteAsProvisioned();
     }
-    if (ruleSet.problems.length > 0) throw invalidFilesError(ruleSet);
+    if (ruleSet.errors.length > 0) throw invalidFilesError(ruleSet);
   }
 
   /**
@@ -541,14 +541,14 @@ class RunningScheduler {
 
   #reportLoaded(ruleSet: RuleSet): void {
     const { clock, logger, meter, settings } = this.#parts;
-    const { files, groups, hash, problems, warnings } = ruleSet;
+    const { files, groups, hash, errors, warnings } = ruleSet;
     this.#countTicked(groups);
-    meter.set(reloadMetrics.successful, problems.length > 0 ? 0 : 1, {});
+    meter.set(reloadMetrics.successful, errors.length > 0 ? 0 : 1, {});
     for (const warning of [...files.values()].flatMap((file) => file.warnings))
       logger.warn('A rule file probably does not do what was written; check it', { at: warning });
     for (const warning of warnings)
       logger.warn('A rule or a setting of a data source has no effect; check it', { at: warning });
-    if (problems.length > 0) {
+    if (errors.length > 0) {
       const { message } = invalidFilesError(ruleSet);
       logger.error('Invalid rule files; fix them and reload', { err: message });
       this.#emit({ type: 'configuration-refused', error: message });
@@ -684,11 +684,11 @@ class RunningScheduler {
 const GRAFANA_STATES = ['normal', 'pending', 'alerting', 'recovering', 'nodata', 'error'];
 
 /** Maximum number of errors in a message. */
-const PROBLEMS_SHOWN_MAX = 100;
+const ERRORS_SHOWN_MAX = 100;
 
-function invalidFilesError({ problems }: RuleSet): AppError {
-  const shown = problems.slice(0, PROBLEMS_SHOWN_MAX);
-  const more = problems.length > shown.length ? [`and ${problems.length - shown.length} more`] : [];
+function invalidFilesError({ errors }: RuleSet): AppError {
+  const shown = errors.slice(0, ERRORS_SHOWN_MAX);
+  const more = errors.length > shown.length ? [`and ${errors.length - shown.length} more`] : [];
   return AppError.invalid([...shown, ...more].join('\n'));
 }
 

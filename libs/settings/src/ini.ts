@@ -112,8 +112,8 @@ class IniReader {
     return text.slice(0, text.indexOf(fence));
   }
 
-  #fail(line: number, problem: string): void {
-    this.errors.push(`${this.#name} line ${line}: ${problem}`);
+  #fail(line: number, error: string): void {
+    this.errors.push(`${this.#name} line ${line}: ${error}`);
   }
 }
 

@@ -77,7 +77,7 @@ export const overdueQuery = (timeoutMs: number, cause?: unknown): AppError =>
   new AppError('deadline', `no answer within ${timeoutMs} ms`, { cause });
 
 /** By SQLSTATE, or by the error code of Node.js or the MySQL client. */
-const PROBLEMS: readonly (readonly [pattern: RegExp, code: ErrorCode, advice: string])[] = [
+const ERRORS: readonly (readonly [pattern: RegExp, code: ErrorCode, advice: string])[] = [
   [
     /^(28...|ER_ACCESS_DENIED_.*|ER_HOST_NOT_PRIVILEGED)$/,
     'precondition',
@@ -97,7 +97,7 @@ const PROBLEMS: readonly (readonly [pattern: RegExp, code: ErrorCode, advice: st
 export function unreadable({ host, port, product }: SqlServer, thrown: unknown): AppError {
   const cause: unknown = thrown instanceof AggregateError ? thrown.errors[0] : thrown;
   const message = messageOf(cause);
-  const [, code, advice] = PROBLEMS.find(([pattern]) => pattern.test(failureCode(cause) ?? message)) ?? [
+  const [, code, advice] = ERRORS.find(([pattern]) => pattern.test(failureCode(cause) ?? message)) ?? [
     '',
     'unavailable' as const,
     'check url of the data source',

@@ -36,7 +36,7 @@ export class FreshFiles<T> {
   #signatures = '';
   #checkedAt = 0;
   #checking: Promise<void> | undefined;
-  #loggedProblem: string | undefined;
+  #loggedError: string | undefined;
 
   private constructor(options: FreshFilesOptions<T>, first: Loaded<T>) {
     this.#options = options;
@@ -77,16 +77,16 @@ export class FreshFiles<T> {
       this.#signatures = files.join() === this.#files.join() ? signatures : '';
       this.#value = value;
       this.#files = files;
-      if (!isFirst || this.#loggedProblem !== undefined)
+      if (!isFirst || this.#loggedError !== undefined)
         logger.info(`Read the ${what} again`, { files: files.join() });
-      this.#loggedProblem = undefined;
+      this.#loggedError = undefined;
     } catch (cause) {
       const err = messageOf(cause);
-      if (err !== this.#loggedProblem)
+      if (err !== this.#loggedError)
         logger.error(`Cannot use the changed ${what}; keeping the last valid version. Fix the files`, {
           err,
         });
-      this.#loggedProblem = err;
+      this.#loggedError = err;
     }
   }
 }

@@ -30,7 +30,7 @@ export const set: ConformanceSet = {
       readonly file: string;
       readonly tests: readonly TestOfFile[];
     }[];
-    const tested = new Map(results.map(({ file, tests }) => [file, tests.flatMap(problemsOf)]));
+    const tested = new Map(results.map(({ file, tests }) => [file, tests.flatMap(errorsOf)]));
     const differences = files.flatMap(
       ([file, { promtool }]) => differenceOf(file, 'promtool', { isValid: promtool }, tested.get(file)) ?? [],
     );
@@ -38,5 +38,5 @@ export const set: ConformanceSet = {
   },
 };
 
-const problemsOf = ({ differences, error, name }: TestOfFile): readonly string[] =>
+const errorsOf = ({ differences, error, name }: TestOfFile): readonly string[] =>
   error === '' && differences.length === 0 ? [] : [`${name}: ${error || JSON.stringify(differences[0])}`];

@@ -34,15 +34,15 @@ export const set: ConformanceSet = {
     const names = files.map(([file]) => file);
     const output = await runTocsin(['rules', 'check', '-o', 'json', ...names], join(dir, 'rules'));
     const checked = new Map(
-      (JSON.parse(output) as readonly { readonly file: string; readonly problems: readonly string[] }[]).map(
-        ({ file, problems }) => [file, problems],
+      (JSON.parse(output) as readonly { readonly file: string; readonly errors: readonly string[] }[]).map(
+        ({ file, errors }) => [file, errors],
       ),
     );
     const differences = files.flatMap(([file, { promtool, vmalert, ...more }]) => {
-      const problems = checked.get(file);
+      const errors = checked.get(file);
       // Files of vmalert are accepted, too. An expression in MetricsQL needs VictoriaMetrics, so it may be refused.
-      const isValid = promtool || (vmalert && problems?.length === 0);
-      return differenceOf(file, 'promtool', { isValid, ...more }, problems) ?? [];
+      const isValid = promtool || (vmalert && errors?.length === 0);
+      return differenceOf(file, 'promtool', { isValid, ...more }, errors) ?? [];
     });
     return withReasons(files.length, differences, known);
   },

@@ -129,7 +129,7 @@ it('doctor reports services with another secret', async () => {
     version: '1',
     configurationHash: '',
     alerts: { count: 0, hash: '' },
-    linkProblems: [line],
+    linkErrors: [line],
   };
   const client = served(() => Promise.resolve({ ...report, findings: [] }));
   const { code, printed } = await ran(['doctor', '--url=http://a'], { client, examine: seen([]) });

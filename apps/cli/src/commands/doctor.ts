@@ -112,7 +112,7 @@ function textOf({
   ports.delete('');
   const andSchedulers = schedulers.length === 0 ? '' : `, ${counted(schedulers.length, 'scheduler')}`;
   const scope = `checked ${counted(replicas.length, 'alertmanager')}${andSchedulers} and ${counted(ports.size, 'cluster port')}`;
-  const problems = findings.filter(({ severity }) => severity !== 'notice').length;
+  const failures = findings.filter(({ severity }) => severity !== 'notice').length;
   return [
     ...section(
       'CHECKED',
@@ -123,7 +123,7 @@ function textOf({
       unchecked.map(({ what, why }) => named(`${what}: ${why}`)),
     ),
     ...findings.flatMap((finding) => findingText({ ...finding, seen: finding.seen.map(named) })),
-    `${scope}: ${verdict === 'unhealthy' ? counted(problems, 'problem') : VERDICTS[verdict]}`,
+    `${scope}: ${verdict === 'unhealthy' ? counted(failures, 'problem') : VERDICTS[verdict]}`,
   ];
 }
 

@@ -48,8 +48,8 @@ export const rulesBacktest: Command = {
       throw AppError.invalid(`--for ${args.text('for')}: expected a duration such as 7d`);
     if (!/^\d+$/.test(args.text('max')))
       throw AppError.invalid(`--max ${args.text('max')}: expected a number such as 20`);
-    const { groups, problems } = await rulesOf(args, deps);
-    if (problems.length > 0) throw new CommandFailure(problems.join('\n'));
+    const { groups, errors } = await rulesOf(args, deps);
+    if (errors.length > 0) throw new CommandFailure(errors.join('\n'));
     const results: BacktestedRule[] = [];
     for (const group of groups)
       results.push(...(await backtest(group, { from: to - span, to }, dryRunDeps(deps))));
@@ -70,7 +70,7 @@ export const rulesBacktest: Command = {
   },
 };
 
-async function rulesOf(args: Arguments, deps: CommandDeps): Promise<Pick<RuleSet, 'groups' | 'problems'>> {
+async function rulesOf(args: Arguments, deps: CommandDeps): Promise<Pick<RuleSet, 'groups' | 'errors'>> {
   const [url, dataSources] = [args.text('prometheus.url'), args.text('datasource.file')];
   if ((url === '') === (dataSources === ''))
     throw AppError.invalid('name one of --prometheus.url and --datasource.file');
@@ -79,7 +79,7 @@ async function rulesOf(args: Arguments, deps: CommandDeps): Promise<Pick<RuleSet
     const loaded = await loadRuleFiles(args.words, sourceAt(url, deps), fileDeps, deps);
     return {
       groups: loaded.flatMap(({ groups }) => groups),
-      problems: loaded.flatMap((each) => each.problems),
+      errors: loaded.flatMap((each) => each.errors),
     };
   }
   const files = await Promise.all(

@@ -54,7 +54,7 @@ export const rulesCheck: Command = {
     const results = files.map((file): FileResult => {
       const dataSources = sources.get(file)?.length;
       if (dataSources !== undefined)
-        return { file: file.file, rules: 0, dataSources, problems: [], notParsed: [], warnings: [] };
+        return { file: file.file, rules: 0, dataSources, errors: [], notParsed: [], warnings: [] };
       const rules = writtenGroups(file, fileDeps).flatMap((loaded) => rulesOf(loaded, types));
       const inFile = (line: string): string => `${file.file}: ${line}`;
       const found: Record<QueryFinding['kind'], string[]> = { invalid: [], warning: [], 'not parsed': [] };
@@ -67,7 +67,7 @@ export const rulesCheck: Command = {
       return {
         file: file.file,
         rules: rules.length,
-        problems: [...file.problems, ...found.invalid],
+        errors: [...file.errors, ...found.invalid],
         notParsed: found['not parsed'],
         warnings: [
           ...file.warnings,
@@ -82,13 +82,13 @@ export const rulesCheck: Command = {
     else {
       for (const result of results) {
         deps.print(printable(`Checking '${result.file}'  ${verdictOf(result, args.is('lint-fatal'))}`));
-        for (const problem of result.problems) deps.print(printable(`  ${problem}`));
+        for (const error of result.errors) deps.print(printable(`  ${error}`));
         for (const query of result.notParsed) deps.print(printable(`  not parsed: ${query}`));
         for (const warning of result.warnings) deps.print(printable(`  warning: ${warning}`));
       }
     }
-    const problems = results.flatMap((result) => result.problems);
-    if (problems.length > 0)
+    const errors = results.flatMap((result) => result.errors);
+    if (errors.length > 0)
       throw new CommandFailure(
         hasDialect ? 'for VictoriaMetrics or Loki, add --language=metricsql or --language=logql' : '',
       );
@@ -104,17 +104,17 @@ interface FileResult {
   readonly rules: number;
   /** Only set for a file of data sources. */
   readonly dataSources?: number;
-  readonly problems: readonly string[];
+  readonly errors: readonly string[];
   readonly notParsed: readonly string[];
   readonly warnings: readonly string[];
 }
 
 function verdictOf(
-  { dataSources, notParsed, problems, rules, warnings }: FileResult,
+  { dataSources, notParsed, errors, rules, warnings }: FileResult,
   isLintFatal: boolean,
 ): string {
   if (dataSources !== undefined) return `TYPES READ: ${dataSources} data sources`;
-  if (problems.length > 0 || (isLintFatal && warnings.length > 0)) return 'FAILED';
+  if (errors.length > 0 || (isLintFatal && warnings.length > 0)) return 'FAILED';
   if (rules === 0) return 'NO RULES';
   return `${notParsed.length > 0 ? 'PARTLY CHECKED' : 'SUCCESS'}: ${rules} rules`;
 }

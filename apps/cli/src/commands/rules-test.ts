@@ -139,8 +139,8 @@ async function loadGroups(
     ruleFileDeps(deps),
     deps,
   );
-  const problems = loaded.flatMap((each) => each.problems);
-  if (problems.length > 0) throw AppError.invalid(problems.join('\n'));
+  const errors = loaded.flatMap((each) => each.errors);
+  if (errors.length > 0) throw AppError.invalid(errors.join('\n'));
   return {
     groups: loaded.flatMap((each) => each.groups),
     unmatched: patterns.filter((_, index) => found[index] === false),

@@ -111,7 +111,7 @@ async function routingFindings(
   const deps = { ...known, readDocument: readYaml };
   try {
     const composed = composeConfiguration(files, { orgId, base: undefined, variables });
-    const { problems, warnings } = await checkedConfiguration(
+    const { brokenParts: errors, warnings } = await checkedConfiguration(
       composed,
       { mode },
       {
@@ -122,7 +122,7 @@ async function routingFindings(
       },
     );
     return [
-      ...problems.map((problem) => findingOf('broken', problem, folder)),
+      ...errors.map((line) => findingOf('broken', line, folder)),
       ...warnings.map((warning) => findingOf('differs', warning, folder)),
       findingOf(
         'taken',
@@ -148,7 +148,7 @@ function ruleFindings(
   try {
     const {
       groups,
-      problems,
+      errors,
       unsupported,
       warnings,
       files: loaded,
@@ -170,7 +170,7 @@ function ruleFindings(
     for (const uid of queried) unused.delete(unsupported.get(uid) ?? '');
     const message = `${count} rules of organisation ${orgId}, with the scheduler's --provisioning.path=${folder}`;
     return [
-      ...problems.map((problem) => findingOf('broken', problem, folder)),
+      ...errors.map((line) => findingOf('broken', line, folder)),
       ...[...warnings, ...[...loaded.values()].flatMap((file) => file.warnings)].map((warning) =>
         findingOf('differs', warning, folder),
       ),

@@ -109,8 +109,8 @@ async function groupsOf(
   const evaluationIntervalMs = parsePrometheusDurationMs(interval) ?? fileDeps.settings.evaluationIntervalMs;
   const settings = { ...fileDeps.settings, evaluationIntervalMs };
   const loaded = await loadRuleFiles(files, source, { ...fileDeps, settings }, deps);
-  const problems = loaded.flatMap((file) => file.problems);
-  if (problems.length > 0) throw new CommandFailure(problems.join('\n'));
+  const errors = loaded.flatMap((file) => file.errors);
+  if (errors.length > 0) throw new CommandFailure(errors.join('\n'));
   const groups = loaded.flatMap((file) => file.groups);
   const foreign = groups.find(({ kind }) => kind !== 'prometheus');
   if (foreign !== undefined)

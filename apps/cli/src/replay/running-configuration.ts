@@ -64,7 +64,7 @@ export async function readRunningConfiguration(
       document: part?.kind === 'map' ? withRoute(document, part.entries[0]?.value) : document,
       templates: parts.filter(({ kind }) => kind === 'template'),
       warnings: [],
-      problems: [],
+      brokenParts: [],
       ...(answer && { restrict: unmasking(answer.matches) }),
     },
   });

@@ -1,6 +1,6 @@
 /** Decides in which language a query is written, and parses it if that is PromQL. */
 import { dialectOf, type GrafanaQuery } from '@tocsin/evaluation';
-import { promqlProblem, type RuleQuery } from '@tocsin/scheduler-service';
+import { promqlRefusal, type RuleQuery } from '@tocsin/scheduler-service';
 
 /** By the value of `--language`. */
 export const LANGUAGES: Readonly<Record<string, string>> = {
@@ -29,15 +29,15 @@ export function checkQuery(
   const isEmpty = query.expr.trim() === '' && Object.values(LANGUAGES).includes(language);
   // MetricsQL extends PromQL, so most of its expressions can be parsed.
   if (!isEmpty && language !== 'PromQL' && language !== 'MetricsQL') return notParsed;
-  const problem = promqlProblem(query, { features, hasHoltWinters: true });
-  if (problem !== undefined) {
-    if (isEmpty) return { kind: 'invalid', text: problem };
+  const error = promqlRefusal(query, { features, hasHoltWinters: true });
+  if (error !== undefined) {
+    if (isEmpty) return { kind: 'invalid', text: error };
     if (language !== 'PromQL') return notParsed;
     const other = otherLanguageOf(query);
     if (other !== undefined) return { ...notParsed, text: other };
-    return { kind: 'invalid', text: problem, isOtherDialect: dialectOf(query.expr) !== undefined };
+    return { kind: 'invalid', text: error, isOtherDialect: dialectOf(query.expr) !== undefined };
   }
-  const hasHoltWinters = query.expr.includes('holt_winters') && promqlProblem(query) !== undefined;
+  const hasHoltWinters = query.expr.includes('holt_winters') && promqlRefusal(query) !== undefined;
   if (language !== 'PromQL' || !hasHoltWinters) return undefined;
   return {
     kind: 'warning',

@@ -57,7 +57,7 @@ export async function loadRuleFiles(
   );
   return Promise.all(
     [...new Set(found.flat())].map(async (file) => {
-      const text = await files.readText(file).catch(onAppError(({ message }) => ({ problem: message })));
+      const text = await files.readText(file).catch(onAppError(({ message }) => ({ error: message })));
       return loadFileFor(source, { file, text }, fileDeps);
     }),
   );

@@ -7,7 +7,7 @@ import type { Configuration, RouteNode } from '../configuration.ts';
 import { loadConfiguration } from '../configuration/load.ts';
 import { matchRoutes } from '../route.ts';
 import { composeConfiguration } from './provisioning.ts';
-import { ruleProblems } from './rule-routes.ts';
+import { ruleErrors } from './rule-routes.ts';
 import { loadUsableParts } from './usable-parts.ts';
 import type { ComposedConfiguration, ProvisioningFile } from './provisioning.ts';
 
@@ -22,14 +22,14 @@ const compose = (texts: Readonly<Record<string, string>>, base?: string, orgId =
     },
   );
 interface Loaded extends Configuration {
-  readonly problems: readonly string[];
+  readonly brokenParts: readonly string[];
 }
 const load = (composed: ComposedConfiguration): Promise<Loaded> =>
-  loadUsableParts(composed, ({ document, problems, provisioned, text }) =>
+  loadUsableParts(composed, ({ document, brokenParts, provisioned, text }) =>
     Promise.resolve().then(() => {
       const rules = provisioned?.rules ?? [];
       const configuration = loadConfiguration(document, text, { mode: 'fallback', rules });
-      return { ...configuration, problems: [...problems, ...ruleProblems(configuration, rules)] };
+      return { ...configuration, brokenParts: [...brokenParts, ...ruleErrors(configuration, rules)] };
     }),
   );
 const routesOf = (
@@ -151,10 +151,10 @@ describe('provisioning files of Grafana', () => {
   });
 
   it('lose no alert to a broken contact point: the parent policy gets it, and a problem says so', async () => {
-    const { problems, ...configuration } = await load(compose({ 'cp.yml': points, 'np.yml': policies }));
+    const { brokenParts, ...configuration } = await load(compose({ 'cp.yml': points, 'np.yml': policies }));
     const [route] = routesOf(configuration, { team: 'api', 'a b': 'c' });
     expect(route).toMatchObject({ receiver: 'on-call', groupWaitMs: 5_000 });
-    expect(problems).toEqual([
+    expect(brokenParts).toEqual([
       expect.stringMatching(
         /^cp\.yml:12: contact point "chat": type "fax" is not supported.*; ignoring this part/,
       ),
@@ -180,10 +180,10 @@ describe('provisioning files of Grafana', () => {
       policies: [policy],
       muteTimes,
     });
-    const { problems, receivers: loaded, route } = await load(compose({ 'all.json': text }));
+    const { brokenParts, receivers: loaded, route } = await load(compose({ 'all.json': text }));
     expect(loaded[0]?.integrations.map(({ settings }) => settings)).toMatchObject([{ url: 'http://b' }]);
     expect(route.routes[0]?.muteTimeIntervals).toEqual(['good']);
-    expect(problems).toEqual([
+    expect(brokenParts).toEqual([
       expect.stringContaining('$__vault{…} is not known'),
       'all.json:1: ignoring a contact point without a name',
       expect.stringMatching(/contact point "hook": settings: missing url; ignoring this part/),
@@ -197,9 +197,11 @@ describe('provisioning files of Grafana', () => {
     const withoutBase = await load(compose({ 'cp.yml': points, 'np.yml': toChat }));
     expect(receiversOf(withoutBase, { any: 'alert' })).toEqual(['on-call']);
     const base = 'route: {receiver: ops}\nreceivers: [{name: ops, webhook_configs: [{url: http://ops}]}]';
-    const { problems, ...configuration } = await load(compose({ 'cp.yml': points, 'np.yml': toChat }, base));
+    const { brokenParts, ...configuration } = await load(
+      compose({ 'cp.yml': points, 'np.yml': toChat }, base),
+    );
     expect(receiversOf(configuration, { any: 'alert' })).toEqual(['ops']);
-    expect(problems.join()).toContain('"ops" gets these alerts');
+    expect(brokenParts.join()).toContain('"ops" gets these alerts');
   });
 
   it('have the default policy and contact point of a new Grafana if no file contains them', async () => {
@@ -207,7 +209,7 @@ describe('provisioning files of Grafana', () => {
     expect(onlyTemplates).toMatchObject({
       route: { receiver: 'grafana-default-email', groupBy: new Set(['grafana_folder', 'alertname']) },
       receivers: [{ name: 'grafana-default-email', integrations: [] }],
-      problems: [],
+      brokenParts: [],
     });
     const defined = points.replace('name: on-call', 'name: grafana-default-email');
     const { receivers, route } = await load(compose({ 'cp.yml': defined }));
@@ -267,7 +269,7 @@ inhibit_rules: [{source_matchers: [a=b], target_matchers: [c=d]}]`;
     const lost = rule.replace('receiver: on-call', 'receiver: nobody').replaceAll('uid: r', 'uid: q');
     const late = rule.replace('mute_time_intervals: [nights]', 'mute_time_intervals: [never]');
     const files = { 'cp.yml': points, 'np.yml': policies, 'r.yml': lost, 's.yml': late };
-    expect((await load(compose(files))).problems).toEqual(
+    expect((await load(compose(files))).brokenParts).toEqual(
       expect.arrayContaining([
         'rule "R": contact point "nobody" does not exist; "on-call" gets its alerts',
         'rule "R": mute timing "never" does not exist and is ignored',

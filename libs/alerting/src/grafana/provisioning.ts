@@ -43,7 +43,7 @@ export interface ComposedConfiguration {
   readonly templates: readonly { readonly name: string; readonly text: string }[];
   readonly warnings: readonly string[];
   /** Parts that were left out because of an error. */
-  readonly problems: readonly string[];
+  readonly brokenParts: readonly string[];
   /** Absent if there are no provisioning files. */
   readonly provisioned?: Provisioned;
   /** Sets `isRestricted` in the integrations that a tenant has written. A replay fills in masked secrets with it. */
@@ -92,7 +92,7 @@ export function composeConfiguration(
 ): ComposedConfiguration {
   const errors = new DocumentErrors();
   const warnings: string[] = [];
-  const problems: string[] = [];
+  const brokenParts: string[] = [];
   // Parts of other organisations are skipped before variables are replaced, so that their errors have no effect
   // here.
   const raw = (section: string): readonly Field[] =>
@@ -112,7 +112,7 @@ export function composeConfiguration(
   const [muteTimes, policies] = [objects('muteTimes'), objects('policies')];
   const givenTemplates = objects('templates');
   const receivers = replaceByName(
-    readContactPoints(points, variables, { problems, incomplete }),
+    readContactPoints(points, variables, { brokenParts, incomplete }),
     entryOf(written, 'receivers'),
   );
   const timeIntervals = replaceByName(muteTimes.map(readMuteTime), entryOf(written, 'time_intervals'));
@@ -140,7 +140,7 @@ export function composeConfiguration(
     ]),
     templates,
     warnings,
-    problems,
+    brokenParts,
     provisioned: {
       rules: ruleSettingsIn(own, variables),
       fallbackReceiver: textOf(entryOf(fallback, 'receiver')),
@@ -189,13 +189,13 @@ function newPolicy(files: readonly ProvisioningFile[], written: DocNode | undefi
 function readContactPoints(
   fields: readonly Field[],
   variables: VariableLookup,
-  { incomplete, problems }: { readonly problems: string[]; readonly incomplete: Set<string> },
+  { incomplete, brokenParts }: { readonly brokenParts: string[]; readonly incomplete: Set<string> },
 ): readonly DocNode[] {
   const points = new Map<string, { readonly at: Position; readonly integrations: DocNode[] }>();
   const expanded = (node: DocNode): DocNode | undefined => {
     const errors = new DocumentErrors();
     const result = interpolated(node, 'contactPoints', variables, errors);
-    problems.push(...errors.list.map((error) => warningAt(error, error.message)));
+    brokenParts.push(...errors.list.map((error) => warningAt(error, error.message)));
     return errors.list.length === 0 ? result : undefined;
   };
   for (const field of fields) {
@@ -203,7 +203,7 @@ function readContactPoints(
     const name = textOf(expanded(field.at('name')?.node ?? node)).trim();
     const given = itemsOf(field.at('receivers')?.node);
     if (name === '') {
-      problems.push(warningAt(node, 'ignoring a contact point without a name'));
+      brokenParts.push(warningAt(node, 'ignoring a contact point without a name'));
       continue;
     }
     const point = points.get(name) ?? { at: node, integrations: [] };

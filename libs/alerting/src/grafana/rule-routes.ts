@@ -191,7 +191,7 @@ export const namedPolicies = ({ routes }: RouteNode): readonly string[] =>
   );
 
 /** Settings of rules that name something that does not exist. Grafana refuses such rules. */
-export function ruleProblems(
+export function ruleErrors(
   { receivers, route, timeIntervals }: Configuration,
   rules: readonly RuleSettings[],
 ): readonly string[] {

@@ -16,14 +16,14 @@ import { DEFAULT_CONTACT_POINT, replaceByName, type ComposedConfiguration } from
 
 /**
  * Calls `load` with the configuration. If it rejects because of parts that can be removed, it is called again without
- * them. `problems` then contains what was removed and replaced.
+ * them. `brokenParts` then contains what was removed and replaced.
  */
 export async function loadUsableParts<T>(
   composed: ComposedConfiguration,
   load: (usable: ComposedConfiguration) => Promise<T>,
 ): Promise<T> {
   const { before, fallbackReceiver = '', incomplete = [] } = composed.provisioned ?? {};
-  const broken = [...composed.problems];
+  const broken = [...composed.brokenParts];
   const lastValid = new Map(contactPoints(before).map((each) => [nameOf(each), each]));
   const restored = [...incomplete].flatMap((name) => lastValid.get(name) ?? []);
   for (const name of restored.map(nameOf)) {
@@ -35,11 +35,11 @@ export async function loadUsableParts<T>(
     ['receivers', listAt(composed.document, receivers)],
   ]);
   for (;;) {
-    const problems = [...broken];
+    const brokenParts = [...broken];
     const warnings = [...composed.warnings];
-    const usable = withKnownReferences(document, fallbackReceiver, { problems, warnings });
+    const usable = withKnownReferences(document, fallbackReceiver, { brokenParts, warnings });
     try {
-      return await load({ ...composed, document: usable, problems, warnings });
+      return await load({ ...composed, document: usable, brokenParts, warnings });
     } catch (thrown) {
       const errors = thrown instanceof AppError ? thrown.facts['errors'] : undefined;
       const rest: DocNode | undefined = Array.isArray(errors)
@@ -66,7 +66,7 @@ interface Part {
 }
 
 /**
- * Returns the document without the integrations and mute timings that have errors, and adds these to `problems`.
+ * Returns the document without the integrations and mute timings that have errors, and adds these to `brokenParts`.
  * Contact points in `lastValid` are replaced instead, and removed from this map, because they are tried only once.
  * Returns undefined if all errors are in other parts.
  */
@@ -74,7 +74,7 @@ function withoutBrokenParts(
   document: DocNode,
   errors: readonly DocumentError[],
   lastValid: Map<string, DocNode>,
-  problems: string[],
+  brokenParts: string[],
 ): DocNode | undefined {
   const parts = removableParts(document);
   /** What remains of each part with errors. */
@@ -94,14 +94,14 @@ function withoutBrokenParts(
     broken.set(part.node, rest);
     const ignored = rest === undefined ? 'ignoring this part' : 'ignoring this setting';
     found.push(
-      problemAt(
+      lineAt(
         error,
         `${kind} ${goQuote(name)}: ${inner === '' ? '' : `${inner}: `}${message}; ${isKept ? 'its last valid version stays in use' : ignored}`,
       ),
     );
   }
   if (broken.size === 0) return undefined;
-  problems.push(...found);
+  brokenParts.push(...found);
   const without = (list: DocNode): DocNode =>
     listAt(
       list,
@@ -174,7 +174,7 @@ const isAt = (node: Position, { column, file, line }: Position): boolean =>
 function withKnownReferences(
   document: DocNode,
   fallbackReceiver: string,
-  { problems, warnings }: Record<'problems' | 'warnings', string[]>,
+  { brokenParts, warnings }: Record<'brokenParts' | 'warnings', string[]>,
 ): DocNode {
   const receivers = itemsOf(entryOf(document, 'receivers'));
   const names = new Set(receivers.map(nameOf));
@@ -193,8 +193,8 @@ function withKnownReferences(
     const isKnown = receiver === undefined || names.has(textOf(receiver));
     if (!isKnown) {
       const who = replacement === undefined ? 'the contact point of the policy above' : goQuote(replacement);
-      problems.push(
-        problemAt(
+      brokenParts.push(
+        lineAt(
           receiver,
           `contact point ${goQuote(textOf(receiver))} does not exist or cannot be used; ${who} gets these alerts`,
         ),
@@ -204,7 +204,7 @@ function withKnownReferences(
       const list = entryOf(route, key);
       const kept = itemsOf(list).filter((item) => {
         if (intervals.has(textOf(item))) return true;
-        problems.push(problemAt(item, `mute timing ${goQuote(textOf(item))} does not exist and is ignored`));
+        brokenParts.push(lineAt(item, `mute timing ${goQuote(textOf(item))} does not exist and is ignored`));
         return false;
       });
       return [key, list && listAt(list, kept)];
@@ -236,4 +236,4 @@ function withKnownReferences(
   ]);
 }
 
-const problemAt = ({ file, line }: Position, message: string): string => `${file ?? ''}:${line}: ${message}`;
+const lineAt = ({ file, line }: Position, message: string): string => `${file ?? ''}:${line}: ${message}`;

@@ -91,9 +91,9 @@ receivers:
     const files = [{ file: 'all.json', text, document: readYaml(text) }];
     const variables = { env: () => undefined, file: () => '' };
     const composed = composeConfiguration(files, { orgId: 1, base: undefined, variables });
-    const { problems, route, templateSet } = await check(composed);
+    const { brokenParts, route, templateSet } = await check(composed);
     expect([route.receiver, route.routes[0]?.receiver, templateSet.has('good')]).toEqual(['a', 'a', true]);
-    expect(problems).toEqual([
+    expect(brokenParts).toEqual([
       expect.stringContaining('contact point "b": type "fax" is not supported'),
       expect.stringContaining('contact point "b" does not exist or cannot be used'),
       expect.stringMatching(/template bad:1: ignoring this template: .*bad character/),
@@ -113,11 +113,13 @@ receivers:
     };
     const refused = await check(composed('http://old', '5'), { error: 'message: unclosed action' });
     expect(refused.receivers.map(({ name }) => name)).toEqual(['grafana-default-email']);
-    expect(refused.problems[0]).toMatch(/^all.json:1: contact point "a": message: unclosed action; ignoring/);
+    expect(refused.brokenParts[0]).toMatch(
+      /^all.json:1: contact point "a": message: unclosed action; ignoring/,
+    );
     const running = await check(composed('http://old', '5'));
-    const { problems, receivers } = await check(withRunning(composed('http://new', 'many'), running));
+    const { brokenParts, receivers } = await check(withRunning(composed('http://new', 'many'), running));
     expect(receivers[0]?.integrations[0]?.settings).toMatchObject({ url: 'http://old', maxAlerts: 5 });
-    expect(problems).toEqual([
+    expect(brokenParts).toEqual([
       expect.stringMatching(/"a": settings.maxAlerts: .*its last valid version stays in use/),
     ]);
   });
@@ -140,10 +142,10 @@ receivers:
     const unreadable = composed(() => {
       throw new AppError('permission', '/url: this process may not read it');
     });
-    const { problems, receivers, route } = await check(withRunning(unreadable, running));
+    const { brokenParts, receivers, route } = await check(withRunning(unreadable, running));
     expect(route.receiver).toBe('a');
     expect(receivers[0]?.integrations[0]?.settings).toMatchObject({ url: 'http://a' });
-    expect(problems).toEqual([
+    expect(brokenParts).toEqual([
       expect.stringContaining('/url: this process may not read it'),
       'contact point "a": its last valid version stays in use',
     ]);

@@ -11,7 +11,7 @@ import {
   lintConfiguration,
   loadConfiguration,
   loadUsableParts,
-  ruleProblems,
+  ruleErrors,
   type Configuration,
   type ConfigurationWarning,
   warningsOf,
@@ -59,7 +59,7 @@ export interface ConfigurationSeams extends Pick<
  * Rejects with AppError `invalid`, with one line for each error in the message, and the list (`DocumentError`) in
  * `facts.errors`. Less serious problems are in `warnings`.
  *
- * A broken contact point or template of a provisioning file only causes an entry in `problems`.
+ * A broken contact point or template of a provisioning file only causes an entry in `brokenParts`.
  */
 export async function checkedConfiguration(
   written: WrittenConfiguration,
@@ -136,26 +136,26 @@ async function check(
     })),
     ...unplaced(unreadable?.map((line) => `${line}; notifications fail until it can be read`)),
     ...unplaced(routeLabelWarnings(configuration.route, set)),
-    ...(await integrationProblems(configuration, document, seams)),
+    ...(await integrationFindings(configuration, document, seams)),
   ]);
-  const problems = [
-    ...(composed?.problems ?? []),
+  const brokenParts = [
+    ...(composed?.brokenParts ?? []),
     ...brokenTemplates.list.map(
       ({ file = '', line, message }) => `${file}:${line}: ignoring this template: ${message}`,
     ),
-    ...ruleProblems(configuration, rules),
+    ...ruleErrors(configuration, rules),
   ];
   return {
     ...configuration,
     templateSet: set,
     templateFiles: [...named, ...parsed],
     ...warnings,
-    problems,
+    brokenParts,
     ...(composed?.provisioned === undefined ? {} : { provisioned: document }),
   };
 }
 
-async function integrationProblems(
+async function integrationFindings(
   configuration: Configuration,
   document: DocNode,
   { settingsWarnings }: ConfigurationSeams,

@@ -103,16 +103,20 @@ export class ConfigurationLoader {
 
   #succeeded(configuration: CheckedConfiguration): void {
     const { logger, meter, clock } = this.#parts;
-    const { warnings, hash, problems } = configuration;
+    const { warnings, hash, brokenParts } = configuration;
     for (const warning of warnings) logger.warn(warning);
-    for (const problem of problems) logger.error(BROKEN_PART, { err: problem });
+    for (const part of brokenParts) logger.error(BROKEN_PART, { err: part });
     const now = clock.wall();
-    const isSuccessful = problems.length === 0;
+    const isSuccessful = brokenParts.length === 0;
     meter.set(metrics.reloadSuccessful, isSuccessful ? 1 : 0, {});
     if (isSuccessful) meter.set(metrics.reloadTimestamp, now / 1000, {});
     meter.set(metrics.configurationHash, hash, {});
     this.#running = configuration;
-    this.#status = { hash, loadedAt: now, lastReload: { at: now, isSuccessful, error: problems.join('\n') } };
+    this.#status = {
+      hash,
+      loadedAt: now,
+      lastReload: { at: now, isSuccessful, error: brokenParts.join('\n') },
+    };
     this.#emit('', { type: 'configuration-loaded', hash: hash.toString(16) });
   }
 

@@ -83,13 +83,13 @@ export async function integrationWarnings(
   for (const [receiverIndex, { name, integrations }] of configuration.receivers.entries()) {
     for (const integration of integrations) {
       const { type, place, sendResolved } = integration;
-      const problems = isSpent()
+      const warnings = isSpent()
         ? [NOT_TRIED]
         : await settingsWarnings(type, sampleSettings(integration), sendResolved);
-      for (const problem of problems) {
-        const known = found.get(problem);
-        const message = `receiver ${JSON.stringify(name)}: ${place[0]}[${place[1]}]: ${problem}`;
-        if (known === undefined) found.set(problem, { first: { receiverIndex, place, message }, others: 0 });
+      for (const warning of warnings) {
+        const known = found.get(warning);
+        const message = `receiver ${JSON.stringify(name)}: ${place[0]}[${place[1]}]: ${warning}`;
+        if (known === undefined) found.set(warning, { first: { receiverIndex, place, message }, others: 0 });
         else known.others++;
       }
     }

@@ -21,7 +21,7 @@ export function reloads({ loader, onReloaded, parts, relabelling, tenants }: Dep
     const next = await loader.load();
     await tenants.reloadDefault(next);
     parts.logger.info('Completed loading of configuration file');
-    return next.problems;
+    return next.brokenParts;
   };
   // An invalid file does not keep the others from being loaded. All errors are reported at the end.
   const reloadAll = async (): Promise<void> => {

@@ -16,7 +16,7 @@ export interface CheckedConfiguration extends Configuration {
   /** The files that define the templates. */
   readonly templateFiles: readonly TemplateFile[];
   /** Parts of provisioning files that were left out, or replaced, because of an error. */
-  readonly problems: readonly string[];
+  readonly brokenParts: readonly string[];
   /** The document from which it was loaded, if there are provisioning files. */
   readonly provisioned?: DocNode;
 }

@@ -86,8 +86,8 @@ export const alertmanagerMetrics = {
     labels: ['integration', 'reason'],
     initial: perFailure as readonly LabelsOf<'integration' | 'reason'>[],
   },
-  notificationsWithProblems: {
-    name: 'tocsin_notifications_with_problems_total',
+  notificationsWithWarnings: {
+    name: 'tocsin_notifications_with_warnings_total',
     help: 'Do people get other messages than were configured? Notifications that were delivered, but not as configured, for example because a template failed. The log names the reasons.',
     type: 'counter',
     labels: ['integration'],

@@ -37,7 +37,7 @@ export async function previewMessage(
     route,
   }: Subject,
 ): Promise<BuiltMessage> {
-  if (buildMessage === undefined) return { text: '', problems: [] };
+  if (buildMessage === undefined) return { text: '', errors: [] };
   const { annotations, generatorUrl, startsAt } = alert;
   const at = msOf(startsAt);
   const labels = groupLabels(route, alert.labels);

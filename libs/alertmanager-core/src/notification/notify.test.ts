@@ -25,13 +25,13 @@ const down = (instance: string, more: object = {}): { labels: Record<string, str
   ...more,
 });
 
-it('reports a notification that was delivered with a problem', async () => {
+it('reports a notification that was delivered with a warning', async () => {
   const alertmanager = await started();
   alertmanager.only.answer = () => ({ error: 'title: a template failed' });
   await alertmanager.post(down('a'));
   await alertmanager.run(MINUTE);
   expect(alertmanager.notified).toHaveLength(1);
-  expect(alertmanager.meter.value(metrics.notificationsWithProblems, { integration: 'webhook' })).toBe(1);
+  expect(alertmanager.meter.value(metrics.notificationsWithWarnings, { integration: 'webhook' })).toBe(1);
   expect(alertmanager.logger.lines).toContainEqual(
     expect.objectContaining({
       level: 'warn',

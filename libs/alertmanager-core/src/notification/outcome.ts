@@ -105,7 +105,7 @@ export function recordDelivery(
       reason,
       attempts,
       ...(digestOf === undefined ? {} : { digestOf }),
-      ...(outcome.error === '' ? {} : { problem: outcome.error }),
+      ...(outcome.error === '' ? {} : { warning: outcome.error }),
       ...(isUnconfirmed ? { isUnconfirmed } : {}),
     },
     span?.traceparent,
@@ -117,7 +117,7 @@ export function recordDelivery(
     attempts,
   };
   if (outcome.error === '') return deps.logger[attempts > 1 ? 'info' : 'debug']('Notify success', about);
-  deps.meter.add(metrics.notificationsWithProblems, 1, { integration: receiver.integration });
+  deps.meter.add(metrics.notificationsWithWarnings, 1, { integration: receiver.integration });
   const what = isUnconfirmed
     ? 'Notification sent, but unconfirmed'
     : 'Notification delivered, but not as configured';

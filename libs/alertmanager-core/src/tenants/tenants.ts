@@ -54,7 +54,7 @@ interface Known {
   written?: WrittenConfiguration;
   hasTemplates?: boolean;
   /** The parts of it that cannot be used. */
-  problems?: readonly string[];
+  brokenParts?: readonly string[];
   status: ConfigurationStatus;
   /** Where the configuration comes from. */
   path: string;
@@ -359,20 +359,20 @@ export class Tenants {
         const configuration = await this.#check(usable);
         await this.#run(tenant, known, configuration, limits, stored);
         known.text = text;
-        known.problems = configuration.problems;
+        known.brokenParts = configuration.brokenParts;
         known.hasTemplates = configuration.templates.length > 0;
         if (this.#deps.parts.hosting !== undefined) known.written = usable;
         const { hash } = configuration;
         known.status = { ...known.status, hash, loadedAt: at };
         emit(tenant, { type: 'configuration-loaded', hash: hash.toString(16) });
         for (const warning of configuration.warnings) logger.warn(warning, { tenant });
-        for (const problem of configuration.problems) logger.error(BROKEN_PART, { tenant, err: problem });
+        for (const part of configuration.brokenParts) logger.error(BROKEN_PART, { tenant, err: part });
       }
-      const problems = known.problems ?? [];
-      const isSuccessful = problems.length === 0;
-      known.status = { ...known.status, lastReload: { at, isSuccessful, error: problems.join('\n') } };
+      const brokenParts = known.brokenParts ?? [];
+      const isSuccessful = brokenParts.length === 0;
+      known.status = { ...known.status, lastReload: { at, isSuccessful, error: brokenParts.join('\n') } };
       meter.set(metrics.reloadSuccessful, isSuccessful ? 1 : 0, { tenant });
-      return problems;
+      return brokenParts;
     } catch (error) {
       const why = messageOf(error);
       known.status = { ...known.status, lastReload: { at, isSuccessful: false, error: why } };

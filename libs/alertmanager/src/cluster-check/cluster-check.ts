@@ -357,7 +357,7 @@ export class ClusterCheck {
       ...(this.#unreadable && { unreadableFiles: this.#unreadable.value }),
       ...(store.unreachable !== undefined && { databaseTrouble: store.unreachable }),
       ...(this.#cells && { cell: this.#cells.report() }),
-      ...(serviceLinks && { linkProblems: serviceLinks.problems }),
+      ...(serviceLinks && { linkErrors: serviceLinks.errors }),
     };
   }
 

@@ -140,8 +140,8 @@ describe('explanation of an alert whose receivers were notified', () => {
     await posted(alertmanager);
     await alertmanager.run(30 * SECOND);
     const about = await explained(alertmanager);
-    expect(about.summary[0]).toMatch(`delivered on attempt 1, but with a problem: ${error}.`);
-    await golden('delivered-with-problem', about);
+    expect(about.summary[0]).toMatch(`delivered on attempt 1, but with a warning: ${error}.`);
+    await golden('delivered-with-warning', about);
   });
 
   it('says that nothing new is sent, and names the log entry', async () => {

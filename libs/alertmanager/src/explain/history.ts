@@ -15,7 +15,7 @@ import {
 } from '@tocsin/model';
 import { ackWords } from '../acks/index.ts';
 import { duration, list, roughDuration } from '../common/words.ts';
-import { deliveredWords, failureWords, groupWords, named, problemWords, silenceWords } from './words.ts';
+import { deliveredWords, failureWords, groupWords, named, warningWords, silenceWords } from './words.ts';
 
 /** Maximum number of events that are read; older ones are ignored. */
 const EVENTS_MAX = 1_000;
@@ -206,7 +206,7 @@ function wordsOf(tenant: TenantAlertmanager, { decision, replica }: DecisionEven
     case 'attempted':
       return `${named(decision.receiver)}: attempt ${decision.attempt} (${decision.reason}) ${attemptWords(decision)}, ${Math.round(decision.latencyMs)} ms`;
     case 'delivered':
-      return `${named(decision.receiver)}: ${decision.digestOf === undefined && decision.isUnconfirmed !== true ? `delivered (${decision.reason}) on attempt ${decision.attempts}${problemWords(decision.problem)}` : `${deliveredWords(decision)} (${decision.reason})`}`;
+      return `${named(decision.receiver)}: ${decision.digestOf === undefined && decision.isUnconfirmed !== true ? `delivered (${decision.reason}) on attempt ${decision.attempts}${warningWords(decision.warning)}` : `${deliveredWords(decision)} (${decision.reason})`}`;
     case 'gave-up':
       return `${named(decision.receiver)}: gave up after ${decision.attempts} attempts: ${decision.error}`;
     case 'dead-letter':

@@ -33,18 +33,18 @@ export function failureWords(failure: string, statusCode: number, error: string)
 interface Delivered {
   readonly attempts: number;
   readonly digestOf?: number;
-  readonly problem?: string;
+  readonly warning?: string;
   readonly isUnconfirmed?: true;
 }
 
 /** `delivered on attempt 1`, `delivered in a digest of 57 notifications`. */
-export function deliveredWords({ attempts, digestOf, isUnconfirmed, problem }: Delivered): string {
+export function deliveredWords({ attempts, digestOf, isUnconfirmed, warning }: Delivered): string {
   const how = digestOf === undefined ? `on attempt ${attempts}` : `in a digest of ${digestOf} notifications`;
   return isUnconfirmed === true
-    ? `sent ${how}, but unconfirmed: ${problem}`
-    : `delivered ${how}${problemWords(problem)}`;
+    ? `sent ${how}, but unconfirmed: ${warning}`
+    : `delivered ${how}${warningWords(warning)}`;
 }
 
 /** Empty if everything was delivered as configured. */
-export const problemWords = (problem: string | undefined): string =>
-  problem === undefined ? '' : `, but with a problem: ${problem}`;
+export const warningWords = (warning: string | undefined): string =>
+  warning === undefined ? '' : `, but with a warning: ${warning}`;

@@ -77,7 +77,7 @@ const SILENCES_MAX = 100;
 /** Messages are built until their templates have spent this much. */
 const TEMPLATE_STEPS = 500_000;
 const RENDERED_RECEIVERS_MAX = 20;
-const NOT_BUILT = { text: '', problems: ['not built, because the messages before it need too much work'] };
+const NOT_BUILT = { text: '', errors: ['not built, because the messages before it need too much work'] };
 const FIRES_ALREADY =
   'This alert fires already, and these times are for a new one. `tocsin why` says when its group is checked next.';
 /** These would add alerts of their own, such as `WatchdogMissing`, or only do regular work. */

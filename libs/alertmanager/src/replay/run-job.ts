@@ -58,7 +58,7 @@ export async function runReplayJob(job: ReplayJob, seams: Seams): Promise<ShownR
       matcherMode,
       isNotifyingOnce,
       readDocument: seams.readDocument,
-      written: { ...written, text: name, warnings: [], problems: [], restrict },
+      written: { ...written, text: name, warnings: [], brokenParts: [], restrict },
     });
   const running = { name: 'the running configuration', document: read(job.rendered), templates };
   const masked = (await load(running)).configuration;
@@ -85,8 +85,8 @@ export async function runReplayJob(job: ReplayJob, seams: Seams): Promise<ShownR
 
   const changed = { ...running, name: 'the changed configuration', ...changedIn(running, task, read) };
   const after = await load(changed, numbered);
-  const problems = after.configuration.problems.filter((each) => !masked.problems.includes(each));
-  if (problems.length > 0) throw AppError.invalid(problems.join('\n'));
+  const brokenParts = after.configuration.brokenParts.filter((each) => !masked.brokenParts.includes(each));
+  if (brokenParts.length > 0) throw AppError.invalid(brokenParts.join('\n'));
   const report = await replayChange({ ...seams, before, after, recording, timeZone, sent });
   if (task.change.kind !== 'configuration' || !job.rendered.includes('<secret>')) return report;
   return {

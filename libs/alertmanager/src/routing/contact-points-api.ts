@@ -154,14 +154,14 @@ const warningsOf = async (deps: RoutingDeps, request: HttpRequest, point: Contac
   reported(deps, [
     ...ignoredFields(new JsonBody(request).fields, point),
     ...ignoredSettings(deps, point),
-    ...(await sendingProblems(deps, request, point)),
+    ...(await sendingWarnings(deps, request, point)),
   ]);
 
 /**
  * Tries the saved contact point as it was loaded, because its mail server and templates are elsewhere in the
  * configuration. Loaded integrations have no uid, so this includes those with the same name and type.
  */
-async function sendingProblems(
+async function sendingWarnings(
   { findTenant, parts: { settingsWarnings } }: RoutingDeps,
   request: HttpRequest,
   point: ContactPoint,
@@ -173,8 +173,8 @@ async function sendingProblems(
     ({ type }) => type === `grafana/${point.type.trim().toLowerCase()}`,
   );
   const receivers = [{ ...receiver, integrations }];
-  const problems = await integrationWarnings({ ...configuration, receivers }, settingsWarnings);
-  return problems.map(({ message }) => message);
+  const warnings = await integrationWarnings({ ...configuration, receivers }, settingsWarnings);
+  return warnings.map(({ message }) => message);
 }
 
 const shown = (point: ContactPoint, areUrlsShown = true): object => ({

@@ -110,13 +110,13 @@ export function editorRoutes(deps: RoutingDeps, askPreview: AskPreview): readonl
       );
     // The receivers are those that run, so no secret, file or environment variable is read for a preview.
     const written = writtenRouting({ ...routing, config: '{}', templates }, deps.parts.readDocument);
-    const { problems, route, templateFiles, templateSet, timeIntervals, warnings } =
+    const { brokenParts, route, templateFiles, templateSet, timeIntervals, warnings } =
       await deps.judgeConfiguration(
         { ...written, document: withoutIntegrations(document) },
         { isFromApi: true, readTemplates: () => Promise.resolve([]) },
       );
-    if (problems.length > 0)
-      throw AppError.invalid(problems.join('\n').replaceAll(' ignoring this template:', ''));
+    if (brokenParts.length > 0)
+      throw AppError.invalid(brokenParts.join('\n').replaceAll(' ignoring this template:', ''));
     const { receivers } = withTemplates(tenant.configuration, templateFiles);
     const changed = { ...tenant.configuration, receivers, route, templateSet, timeIntervals };
     const findings = lintConfiguration(changed, document).filter(({ at }) => at.file === DRAFT);

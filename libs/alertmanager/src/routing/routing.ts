@@ -48,7 +48,7 @@ export function writtenRouting(
     document: withoutLocalParts(routingDocument(routing, readDocument), file),
     templates: routing.templates.map(({ name, text }) => ({ name, text: templateText(name, text) })),
     warnings: [],
-    problems: [],
+    brokenParts: [],
   };
 }
 
@@ -102,8 +102,8 @@ export async function checkRouting(
   await requireAccepted(loaded(written, options, undefined).variables);
   const seams = { ...parts, readSecret: undefined };
   const configuration = await checkedConfiguration(written, { ...options, environment }, seams);
-  if (configuration.problems.length > 0)
-    throw AppError.invalid(configuration.problems.join('\n').replaceAll(' ignoring this template:', ''));
+  if (configuration.brokenParts.length > 0)
+    throw AppError.invalid(configuration.brokenParts.join('\n').replaceAll(' ignoring this template:', ''));
   await requireAccepted(needsOf(configuration));
 }
 

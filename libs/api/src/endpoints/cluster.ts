@@ -171,7 +171,7 @@ const report = v.object({
     /** Why the database accepts no writes. Absent if it does, or if there is none. */
     databaseTrouble: text,
     /** Problems of the last minute with gRPC connections to other services, one line for each address. */
-    linkProblems: texts,
+    linkErrors: texts,
     /** What a replica with `--cell.name` knows of the cells. */
     cell: v.object({
       name: text,

@@ -294,7 +294,7 @@ const previewedReceiver = v.object({
   ),
   steps: v.array(previewedStep),
   messages: described(
-    v.array(v.object({ integration: text, index: count, text, problems: texts })),
+    v.array(v.object({ integration: text, index: count, text, errors: texts })),
     'The first message of each integration, without secrets. `text` is empty if it cannot be built here.',
   ),
 });

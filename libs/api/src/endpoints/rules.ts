@@ -76,7 +76,7 @@ export type InstanceEvaluation = TypeOf<typeof evaluation>;
 
 const only = v.optional(described(v.picklist(['failing']), 'Leaves out all other rules, which costs less.'));
 const instance = optionalText('Only instances whose labels contain this text.');
-const problems = described(texts, 'The errors in rule files.');
+const errors = described(texts, 'The errors in rule files.');
 /** It covers all rules, also if only some are listed. */
 const health = {
   active: described(count, 'Rules that are not paused.'),
@@ -94,7 +94,7 @@ export const getRuleSummaries = {
   parameters: v.object({ only }),
   output: v.object({
     rules: v.array(summary),
-    problems,
+    errors,
     health: v.object({ ...health, isCutOff: described(flag, 'No alertmanager accepts its alerts.') }),
   }),
 } satisfies Endpoint;
@@ -138,7 +138,7 @@ export const getRules = {
       v.object(v.entriesFromList(RULE_STATES, v.exactOptional(count))),
       'The number of all rules, by state.',
     ),
-    problems,
+    errors,
     health: v.object({
       ...health,
       cutOff: described(texts, 'No alertmanager accepts the alerts of these schedulers.'),

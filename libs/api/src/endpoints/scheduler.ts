@@ -84,9 +84,9 @@ export const getRuleFiles = {
   summary: 'Rule files with their errors. If a file is invalid, its last valid version is evaluated',
   output: v.object({
     hash: text,
-    problems: texts,
+    errors: texts,
     files: v.array(
-      v.object({ file: text, isBroken: flag, groups: count, rules: count, problems: texts, warnings: texts }),
+      v.object({ file: text, isBroken: flag, groups: count, rules: count, errors: texts, warnings: texts }),
     ),
   }),
 } satisfies Endpoint;

@@ -107,8 +107,8 @@ describe('cells', () => {
   });
 
   it('may be paused if a TLS handshake times out', () => {
-    const linkProblems = ['b1:9095: no TLS handshake within 10000 ms'];
-    const findings = findingsOf({ replicas: [{ ...replica('a1'), linkProblems }], unanswered: [] });
+    const linkErrors = ['b1:9095: no TLS handshake within 10000 ms'];
+    const findings = findingsOf({ replicas: [{ ...replica('a1'), linkErrors }], unanswered: [] });
     expect(findings.find(({ check }) => check === 'service-links')?.fix).toContain('paused');
   });
 

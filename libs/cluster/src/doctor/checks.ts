@@ -327,7 +327,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   'service-links': {
     severity: 'error',
     fix: 'If there was no TLS handshake in time, that process may be paused or short of CPU; resume or restart it, and check the network. Otherwise, use the same --cluster.secret-file for all schedulers, alertmanagers and receivers. Do not remove --grpc.insecure before that.',
-    detect: ({ replicas }) => merged(replicas, ({ linkProblems = [] }) => linkProblems),
+    detect: ({ replicas }) => merged(replicas, ({ linkErrors = [] }) => linkErrors),
   },
   'data-source-rights': {
     severity: 'warning',

@@ -69,7 +69,7 @@ export interface Diagnosis extends Observations, Coverage {
 
 const PAUSE_MS = 1000;
 
-const isProblem = ({ severity }: Finding): boolean => severity !== 'notice';
+const isFailure = ({ severity }: Finding): boolean => severity !== 'notice';
 const isTransient = ({ check }: Finding): boolean => checks[check]?.isTransient !== undefined;
 
 /** Rejects only if `servers` or `examine` rejects. */
@@ -87,7 +87,7 @@ export async function diagnose(deps: DiagnoseDeps, input: DiagnoseInput): Promis
   const changing = found.filter(({ check }) => !findings.some((each) => each.check === check));
   const coverage = coverageOf(observations, changing, input.expectsSchedulers, input.isForOneTenant);
   const isComplete = coverage.unchecked.length === 0;
-  const verdict = findings.some(isProblem) ? 'unhealthy' : isComplete ? 'healthy' : 'incomplete';
+  const verdict = findings.some(isFailure) ? 'unhealthy' : isComplete ? 'healthy' : 'incomplete';
   return { verdict, findings, ...coverage, ...observations };
 }
 

@@ -15,7 +15,7 @@ import {
 } from '@tocsin/api';
 import { compareUtf8 } from '@tocsin/wire';
 
-const PROBLEMS_MAX = 20;
+const ERRORS_MAX = 20;
 /** The number of instances on a page, times the number of schedulers that evaluate them. */
 const INSTANCE_CELLS_MAX = 45;
 
@@ -67,15 +67,12 @@ export function mergedList(
       (left, right) =>
         byState(left, right) || compareUtf8(left.name, right.name) || compareUtf8(left.id, right.id),
     );
-  const problems = [...new Set([...answers.values()].flatMap((answer) => answer.problems))].slice(
-    0,
-    PROBLEMS_MAX,
-  );
+  const errors = [...new Set([...answers.values()].flatMap((answer) => answer.errors))].slice(0, ERRORS_MAX);
   return {
     rules: wanted.slice(offset, offset + limit),
     total: wanted.length,
     counts,
-    problems,
+    errors,
     health: healthOf(answers),
   };
 }

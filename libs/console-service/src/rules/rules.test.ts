@@ -29,11 +29,11 @@ beforeEach(async () => {
   front = new TestConsole(turn);
   await front.start(['http://am:1'], ['http://s1:1', 'http://s2:1']);
   front.server('s1').answer = () =>
-    json({ rules: [rule('A', 'normal'), rule('B', 'firing'), rule('C', 'normal')], problems: [], health });
+    json({ rules: [rule('A', 'normal'), rule('B', 'firing'), rule('C', 'normal')], errors: [], health });
   front.server('s2').answer = () =>
     json({
       rules: [rule('A', 'failing', false), rule('B', 'pending'), rule('C', 'failing')],
-      problems: [],
+      errors: [],
       health,
     });
 });
@@ -57,7 +57,7 @@ it('reports the newest evaluation of all schedulers, and names those that cannot
   const answer = (lastEvaluation: string, overdue: number, isCutOff: boolean) => () =>
     json({
       rules: [],
-      problems: [],
+      errors: [],
       health: { active: 3, overdue, lastEvaluation, isCutOff, isDatabaseUnreachable: false },
     });
   front.server('s1').answer = answer('2026-11-22T00:00:00.000Z', 3, false);
@@ -83,7 +83,7 @@ it('names a hung scheduler after a second, and never reports "no rules" when non
 });
 
 it('counts a scheduler as missing if its answer does not fit, and names a wrong parameter', async () => {
-  front.server('s1').answer = () => json({ rules: [{ id: 'A' }], problems: [] });
+  front.server('s1').answer = () => json({ rules: [{ id: 'A' }], errors: [] });
   expect(await read('rules')).toMatchObject({ total: 3, missingReplicas: ['s1'] });
   await expect(read('rules?limit=501')).rejects.toMatchObject({ facts: { field: 'limit', value: '"501"' } });
 });

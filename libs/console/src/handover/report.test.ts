@@ -86,7 +86,7 @@ describe('a handover', () => {
         at: iso(NOW),
         health: { active: 1, overdue: 0, lastEvaluation: null, cutOff: [], isDatabaseUnreachable: false },
         counts: { failing: 1 },
-        problems: [],
+        errors: [],
         missingReplicas: ['scheduler-1'],
         rules: [{ id: '7', name: 'Lag', state: 'failing', error: 'no such table' }],
       },

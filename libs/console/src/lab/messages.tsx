@@ -39,12 +39,12 @@ export function Messages({ preview }: { readonly preview: Preview }): ReactEleme
               </span>
             </p>
           ))}
-          {messages.map(({ index, integration, problems, text }) => (
-            <details key={integration + index} open={position === 0 || problems.length > 0}>
+          {messages.map(({ index, integration, errors, text }) => (
+            <details key={integration + index} open={position === 0 || errors.length > 0}>
               <summary>{integration} message</summary>
-              {problems.map((problem) => (
-                <p key={problem} className="bad">
-                  {problem}
+              {errors.map((error) => (
+                <p key={error} className="bad">
+                  {error}
                 </p>
               ))}
               {text === '' ? (

@@ -54,12 +54,12 @@ export function AllRules(): ReactElement {
       </PageHead>
       <UpdateErrors of={{ 'the rules': error }} />
       <MissingSchedulers names={data.missingReplicas} />
-      {data.problems.length > 0 && (
+      {data.errors.length > 0 && (
         <div className="notice bad">
           <b>Rule files have errors.</b> Their last valid version is evaluated, if there was one.
-          {data.problems.map((problem) => (
-            <p key={problem} className="mono">
-              {problem}
+          {data.errors.map((text) => (
+            <p key={text} className="mono">
+              {text}
             </p>
           ))}
         </div>

@@ -12,7 +12,7 @@ const page = (seconds: number): Signs['problems'] => ({
 const rules = (health: Partial<RuleSigns['health']> = {}, more: Partial<RuleSigns> = {}): RuleSigns => ({
   at,
   counts: {},
-  problems: [],
+  errors: [],
   health: {
     active: 9,
     overdue: 0,
@@ -66,7 +66,7 @@ describe('a screen on which nothing fires', () => {
     ['rules are evaluated. Watchdog was last received 3h ago', { problems: page(3 * 3_600) }],
     ['s1 cannot reach any alertmanager', { rules: rules({ cutOff: ['s1'] }) }],
     ['3 rules cannot be evaluated', { rules: rules({}, { counts: { failing: 3 } }) }],
-    ['Rule files have errors', { rules: rules({}, { problems: ['line 3'] }) }],
+    ['Rule files have errors', { rules: rules({}, { errors: ['line 3'] }) }],
     ['changes to rules cannot be saved', { rules: rules({ isDatabaseUnreachable: true }) }],
     [
       'database is unreachable. Notifications are still sent',

@@ -12,7 +12,7 @@ import { counted, formatAge, listed } from './words.ts';
 /** Prometheus repeats an alert about once a minute. A sender can keep it firing for much longer with a late end. */
 const HEARTBEAT_OLD_MS = 15 * 60_000;
 
-export type RuleSigns = Pick<RuleList, 'at' | 'counts' | 'health' | 'problems'>;
+export type RuleSigns = Pick<RuleList, 'at' | 'counts' | 'health' | 'errors'>;
 
 /** An answer is undefined while it is awaited. */
 export interface Signs {
@@ -135,7 +135,7 @@ export function ruleDoubts(rules: Signs['rules']): readonly Doubt[] {
       doubt('Cluster', 'Alerts do not arrive', `${listed(cutOff)} cannot reach any alertmanager`),
     failing > 0 &&
       doubt('Rules', `${counted(failing, 'rule')} cannot be evaluated`, 'Some problems may go unnoticed'),
-    rules.problems.length > 0 &&
+    rules.errors.length > 0 &&
       doubt('Rules', 'Rule files have errors', 'Their newest rules are not evaluated'),
   ].filter((each) => each !== false);
 }

@@ -20,16 +20,16 @@ import { VERSIONS_MAX } from './ruler-api.ts';
 
 export const versionRoutes: readonly ApiRoute[] = [
   handle(getRuleFiles, (_, { ruleSet }) => {
-    const { files, hash, problems } = ruleSet();
+    const { files, hash, errors } = ruleSet();
     return {
       hash,
-      problems,
+      errors,
       files: [...files.values()].map((file) => ({
         file: file.file,
-        isBroken: file.problems.length > 0,
+        isBroken: file.errors.length > 0,
         groups: file.groups.length,
         rules: file.groups.reduce((sum, { group }) => sum + group.rules.length, 0),
-        problems: file.problems,
+        errors: file.errors,
         warnings: file.warnings,
       })),
     };

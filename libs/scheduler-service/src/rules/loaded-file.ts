@@ -12,7 +12,7 @@ import type { LoadedGroup, LoadedSource } from './rule-set.ts';
 import type { SchedulerSettings } from '../settings.ts';
 
 /** The text of a file, or the error of reading it. */
-export type FileText = string | { readonly problem: string };
+export type FileText = string | { readonly error: string };
 
 export interface LoadedFile {
   /** The name in the configuration. */
@@ -25,7 +25,7 @@ export interface LoadedFile {
   /** UIDs of rules that a provisioning file deletes. */
   readonly deletedUids: readonly string[];
   /** The errors in the file, one per line: `rules.yml: line 7, column 3: …`. */
-  readonly problems: readonly string[];
+  readonly errors: readonly string[];
   /** Fields that are accepted but should be checked, in the same format. */
   readonly warnings: readonly string[];
 }
@@ -49,11 +49,11 @@ export function loadRuleFile(
     return before;
   const bind = (groups: readonly RuleGroup[]): readonly LoadedGroup[] =>
     known === undefined ? [] : groups.map((group) => ({ kind: 'prometheus', group, source: known }));
-  const problems = typeof source === 'string' ? [source] : [];
+  const errors = typeof source === 'string' ? [source] : [];
   const documents = documentsIn(asText(text));
   // mimirtool writes a document for each namespace. In other files, Prometheus only reads the first document.
   const hasNamespaces = documents.length > 1 && documents.every((document) => NAMESPACE.test(document));
-  const read = reading(given, problems, () => {
+  const read = reading(given, errors, () => {
     const decoded = (hasNamespaces ? documents : [asText(text)]).map((document, index) =>
       decodeRuleFile(readDocument(document), {
         // Two namespaces can have groups with the same name.
@@ -72,13 +72,13 @@ export function loadRuleFile(
   const lastGood = (before?.groups ?? []).flatMap((loaded) =>
     loaded.kind === 'prometheus' ? [loaded.group] : [],
   );
-  const groups = bind(problems.length > 0 ? lastGood : (read?.groups ?? []));
+  const groups = bind(errors.length > 0 ? lastGood : (read?.groups ?? []));
   const warnings = (read?.warnings ?? []).map((warning) => lineOf(file, warning));
   if (documents.length > 1 && !hasNamespaces)
     warnings.push(
       `${file}: only the first YAML document is loaded, as in Prometheus; move the groups after the line --- to a file of their own`,
     );
-  return { file, text, source: known, groups, deletedUids: [], problems, warnings };
+  return { file, text, source: known, groups, deletedUids: [], errors, warnings };
 }
 
 const alertingOnly = (groups: readonly RuleGroup[]): readonly RuleGroup[] =>
@@ -115,8 +115,8 @@ export function loadProvisioningFile(
   // Files that it refers to may have changed.
   if (isUnchanged(text, before) && !before.text.includes('$__file{'))
     return { ...before, groups: bind(lastGood) };
-  const problems: string[] = [];
-  const read = reading(given, problems, () => decodeProvisioningFile(readDocument(asText(text)), variables));
+  const errors: string[] = [];
+  const read = reading(given, errors, () => decodeProvisioningFile(readDocument(asText(text)), variables));
   const isOwn = ({ orgId }: { readonly orgId: number }): boolean => orgId === settings.orgId;
   return {
     file,
@@ -124,7 +124,7 @@ export function loadProvisioningFile(
     source: undefined,
     groups: bind(read === undefined ? lastGood : withLastGood(read, read.groups.filter(isOwn), lastGood)),
     deletedUids: read?.deleted.filter(isOwn).map(({ uid }) => uid) ?? [],
-    problems,
+    errors,
     warnings: (read?.warnings ?? []).map((warning) => lineOf(file, warning)),
   };
 }
@@ -153,25 +153,25 @@ const isUnchanged = (
   text: FileText,
   before: LoadedFile | undefined,
 ): before is LoadedFile & { readonly text: string } =>
-  before !== undefined && before.problems.length === 0 && typeof text === 'string' && text === before.text;
+  before !== undefined && before.errors.length === 0 && typeof text === 'string' && text === before.text;
 
 const asText = (text: FileText): string => (typeof text === 'string' ? text : '');
 
 function reading<T extends { readonly errors: readonly DocumentError[] }>(
   { file, text }: { readonly file: string; readonly text: FileText },
-  problems: string[],
+  errors: string[],
   decode: () => T,
 ): T | undefined {
   if (typeof text !== 'string') {
-    problems.push(text.problem);
+    errors.push(text.error);
     return undefined;
   }
   try {
     const decoded = decode();
-    problems.push(...decoded.errors.map((error) => lineOf(file, error)));
+    errors.push(...decoded.errors.map((error) => lineOf(file, error)));
     return decoded;
   } catch (cause) {
-    problems.push(`${file}: ${messageOf(cause)}`);
+    errors.push(`${file}: ${messageOf(cause)}`);
     return undefined;
   }
 }

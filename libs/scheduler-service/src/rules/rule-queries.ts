@@ -73,7 +73,7 @@ function namedType({ model }: GrafanaQuery): string {
 }
 
 /** Describes why Prometheus would refuse the query. Undefined if it would not. */
-export function promqlProblem(
+export function promqlRefusal(
   { expr, grafana, where }: RuleQuery,
   options: Omit<PromqlOptions, 'isRule'> = {},
 ): string | undefined {
@@ -94,7 +94,7 @@ const PARSED_LENGTH_MAX = 10_000;
 export const promqlWarnings = (queries: readonly RuleQuery[]): readonly string[] =>
   queries.flatMap((query) =>
     query.sourceType === 'prometheus' && query.expr.length <= PARSED_LENGTH_MAX
-      ? (promqlProblem(query) ?? [])
+      ? (promqlRefusal(query) ?? [])
       : [],
   );
 

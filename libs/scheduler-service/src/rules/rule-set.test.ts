@@ -40,7 +40,7 @@ describe('the rules of provisioning files', () => {
       new RuleBook(),
       deps,
     );
-    expect(set.problems).toEqual([]);
+    expect(set.errors).toEqual([]);
     expect(uidsOf(set)).toEqual(['one']);
     const [loaded] = set.groups;
     expect(loaded?.kind === 'grafana' && [...loaded.sources.keys()]).toEqual(['prom']);
@@ -59,7 +59,7 @@ describe('the rules of provisioning files', () => {
       before,
     );
     expect(uidsOf(after)).toEqual(['one', 'new']);
-    expect(after.problems).toEqual(['a.yml: line 1, column 1: no YAML']);
+    expect(after.errors).toEqual(['a.yml: line 1, column 1: no YAML']);
     const later = loadRuleSet(
       files({ 'b.yml': { groups: [group('h', 'new')] } }, [{}]),
       new RuleBook(),
@@ -68,7 +68,7 @@ describe('the rules of provisioning files', () => {
     );
     expect(uidsOf(later)).toEqual(['new']);
     expect(later.sources).toBe(after.sources);
-    expect(later.problems.length).toBeGreaterThan(0);
+    expect(later.errors.length).toBeGreaterThan(0);
     expect(() => loadRuleSet(files({}, [{}]), new RuleBook(), deps)).toThrow(AppError);
   });
 
@@ -83,7 +83,7 @@ describe('the rules of provisioning files', () => {
     );
     expect(set.groups.map(({ group: { name } }) => name)).toEqual(['g', 'h']);
     expect(uidsOf(set)).toEqual(['three', 'x', 'one']);
-    expect(set.problems).toEqual([]);
+    expect(set.errors).toEqual([]);
     expect(set.warnings).toEqual(['b.yml: replaces the rule with uid "one" of a.yml']);
   });
 
@@ -93,7 +93,7 @@ describe('the rules of provisioning files', () => {
     const late = { ...group('h', 'three'), interval: 'often' };
     const first = loadRuleSet(files({ 'a.yml': { groups: [bad, late] } }), new RuleBook(), deps);
     expect(uidsOf(first)).toEqual(['one']);
-    expect(first.problems).toEqual([
+    expect(first.errors).toEqual([
       expect.stringContaining('rule 2 "two".condition: expected a refId'),
       expect.stringContaining('interval: '),
     ]);
@@ -119,7 +119,7 @@ describe('the rules of provisioning files', () => {
     const given = files({ 'a.yml': { groups: [group('g', 'one')] } });
     const set = loadRuleSet({ ...given, dataSources }, new RuleBook(), deps);
     expect([...set.sources.values()].map(({ config }) => config.uid)).toEqual(['prom', 'loki']);
-    expect(set.problems).toEqual([]);
+    expect(set.errors).toEqual([]);
     const broken = [...dataSources, sourceFile('c.yml', { name: 'x', type: 'loki' })];
     expect(() => loadRuleSet({ ...given, dataSources: broken }, new RuleBook(), deps)).toThrow(
       /^c\.yml: line 1/,
@@ -131,7 +131,7 @@ describe('the rules of provisioning files', () => {
       sourceFile('e.yml', { name: [], type: 'loki', url: 'http://loki' }),
       sourceFile('f.yml', { ...source, name: 'x', orgId: 'main' }),
     ];
-    expect(loadRuleSet({ ...given, dataSources: wrong }, new RuleBook(), deps, set).problems).toEqual([
+    expect(loadRuleSet({ ...given, dataSources: wrong }, new RuleBook(), deps, set).errors).toEqual([
       'c.yml: line 1, column 1: no YAML',
       'd.yml: line 1, column 1: datasources: expected a list, found "none"',
       expect.stringMatching(/^f\.yml: line 1, column 1: datasources\[0\]\.orgId: expected a whole number/),
@@ -153,7 +153,7 @@ describe('the rules of provisioning files', () => {
     const dataSources = { file: 'd.yml', text: JSON.stringify({ apiVersion: 1, datasources }) };
     const set = loadRuleSet({ ...given, dataSources }, new RuleBook(), deps);
     expect(uidsOf(set)).toEqual(['one', 'lost']);
-    expect(set.problems).toEqual([
+    expect(set.errors).toEqual([
       'a.yml: rule "old": the data source "graphite-1" has the type graphite, which is not supported; the rule is ignored',
       'a.yml: rule "lost": the data source "gone" does not exist',
     ]);
@@ -184,13 +184,13 @@ describe('data sources in the format of Grafana', () => {
 
   it('get the UID that Grafana derives from the name', () => {
     const set = load([prometheus], 'PBFA97CFB590B2093');
-    expect(set.problems).toEqual([]);
+    expect(set.errors).toEqual([]);
     expect(namesOf(set)).toEqual(['PBFA97CFB590B2093 Prometheus']);
   });
 
   it('leave a derived UID to a data source that has it in the file', () => {
     const set = load([prometheus, { ...source, uid: 'PBFA97CFB590B2093' }], 'PBFA97CFB590B2093');
-    expect([set.problems, namesOf(set)]).toEqual([[], ['PBFA97CFB590B2093 prom']]);
+    expect([set.errors, namesOf(set)]).toEqual([[], ['PBFA97CFB590B2093 prom']]);
   });
 
   it('belong to the configured organisation, unless their only file has none of it', () => {
@@ -201,8 +201,8 @@ describe('data sources in the format of Grafana', () => {
 
   it('cause a warning for each setting without effect, which never shows its value', () => {
     const jsonData = { httpMethod: 'PUT', customqueryparameters: 'a=b', manageAlerts: false };
-    const { problems, warnings } = load([{ ...source, jsonData, secureJsonData: { token: 'secret' } }]);
-    expect(problems).toEqual([]);
+    const { errors, warnings } = load([{ ...source, jsonData, secureJsonData: { token: 'secret' } }]);
+    expect(errors).toEqual([]);
     expect(warnings.map((line) => line.replace('d.yml: line 1, column 1: data source "prom".', ''))).toEqual([
       'jsonData: field "httpMethod" is ignored',
       'jsonData: field "customqueryparameters" is ignored; write customQueryParameters',
@@ -231,9 +231,7 @@ describe('a rule with an SQL expression', () => {
       deps,
     );
     expect(uidsOf(set)).toEqual(['spare', 'paused']);
-    expect(set.problems).toEqual([
-      expect.stringContaining('"sql".data: B: sql expressions are not supported'),
-    ]);
+    expect(set.errors).toEqual([expect.stringContaining('"sql".data: B: sql expressions are not supported')]);
   });
 });
 
@@ -242,22 +240,22 @@ describe('rule files of Prometheus', () => {
     const document = (namespace: string): string =>
       `namespace: ${namespace}\ngroups: [{name: g, rules: [{record: a, expr: up, for: x}]}]\n`;
     const text = `---\n${document('one')}---\n${document('two')}`;
-    const problemsOf = (content: string): readonly string[] =>
+    const errorsOf = (content: string): readonly string[] =>
       loadRuleSet(
         { ...files({}), rules: [{ file: 'r.yml', dataSource: '', text: content }] },
         new RuleBook(),
         { ...deps, readDocument: readYaml },
-      ).problems;
-    expect(problemsOf(text)).toEqual([
+      ).errors;
+    expect(errorsOf(text)).toEqual([
       expect.stringMatching(/^r\.yml: line 3, column 55: /),
       expect.stringMatching(/^r\.yml: line 6, column 55: /),
     ]);
-    const { groups, problems } = loadRuleSet(
+    const { groups, errors } = loadRuleSet(
       { ...files({}), rules: [{ file: 'r.yml', dataSource: '', text: text.replaceAll(', for: x', '') }] },
       new RuleBook(),
       { ...deps, readDocument: readYaml },
     );
-    expect(problems).toEqual([]);
+    expect(errors).toEqual([]);
     expect(groups.map(groupKeyOf)).toEqual(['r.yml;g', 'r.yml#two;g']);
   });
 

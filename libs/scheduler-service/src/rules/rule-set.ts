@@ -77,7 +77,7 @@ export interface RuleSet {
   /** By name, ordered like the flags. */
   readonly files: ReadonlyMap<string, LoadedFile>;
   /** All errors in the files, one per line: `rules.yml: line 7, column 3: …`. */
-  readonly problems: readonly string[];
+  readonly errors: readonly string[];
   /** What needs attention and is not in the warnings of a single file of rules. */
   readonly warnings: readonly string[];
   /** Why edited rules and groups do not run as they are stored, by their key in the store. */
@@ -100,15 +100,15 @@ export function loadRuleSet(
   deps: RuleSetDeps,
   before?: RuleSet,
 ): RuleSet {
-  const problems: string[] = [];
+  const errors: string[] = [];
   const warnings: string[] = [];
-  const { sources, unsupported } = loadSources(given.dataSources, deps, { problems, warnings }, before);
+  const { sources, unsupported } = loadSources(given.dataSources, deps, { errors, warnings }, before);
   const files = new Map<string, LoadedFile>();
   const named = new Map<string, string>();
   for (const each of given.rules) {
     const dataSource = named.get(each.file);
     if (dataSource === each.dataSource) continue;
-    if (dataSource !== undefined) problems.push(`${each.file}: named twice, with different data sources`);
+    if (dataSource !== undefined) errors.push(`${each.file}: named twice, with different data sources`);
     else {
       named.set(each.file, each.dataSource);
       const file = loadRuleFile(each, pickSource(each, sources), deps, before?.files.get(each.file));
@@ -122,8 +122,8 @@ export function loadRuleSet(
     if (!files.has(each.file))
       files.set(each.file, loadProvisioningFile(each, sourcesOf, deps, before?.files.get(each.file)));
   }
-  problems.push(...[...files.values()].flatMap((file) => file.problems));
-  const queryable = [...files.values()].map((file) => queryableRules(file, sources, unsupported, problems));
+  errors.push(...[...files.values()].flatMap((file) => file.errors));
+  const queryable = [...files.values()].map((file) => queryableRules(file, sources, unsupported, errors));
   const groups = mergedGroups(queryable, warnings);
   const notLoaded = new Map<string, string>();
   const ofApis = editedGroups(edited, groups, { sources, unsupported }, deps, notLoaded);
@@ -133,7 +133,7 @@ export function loadRuleSet(
     sources,
     unsupported,
     files,
-    problems,
+    errors,
     warnings: [...warnings, ...notLoaded.values(), ...ofApis.flatMap(skippedRules)],
     notLoaded,
     hash: hashOf(given, edited.revision),
@@ -168,7 +168,7 @@ function queryableRules(
   loaded: LoadedFile,
   sources: RuleSet['sources'],
   unsupported: ReadonlyMap<string, string>,
-  problems: string[],
+  errors: string[],
 ): LoadedFile {
   const known = new Set([...sourcesByUid(sources).keys(), EXPRESSION_SOURCE]);
   const isQueryable = ({ data, name }: GrafanaRule): boolean => {
@@ -179,7 +179,7 @@ function queryableRules(
       type === undefined
         ? 'does not exist'
         : `has the type ${type}, which is not supported; the rule is ignored`;
-    problems.push(
+    errors.push(
       `${loaded.file}: rule ${JSON.stringify(name)}: the data source ${JSON.stringify(missing)} ${why}`,
     );
     return type === undefined;
@@ -263,9 +263,9 @@ function editedGroups(
       const isInFile = isTaken || taken.has(rule.uid);
       // As in Grafana, a rule without its data source is evaluated, so that it reports errors.
       const missing = missingSourceOf(rule, known, unsupported);
-      const problem = isInFile ? `is not evaluated: ${IN_A_FILE}` : missing && `fails: ${missing}`;
-      if (problem !== undefined)
-        notLoaded.set(grafanaKey(rule.uid), `rule ${JSON.stringify(rule.name)} (uid ${rule.uid}) ${problem}`);
+      const error = isInFile ? `is not evaluated: ${IN_A_FILE}` : missing && `fails: ${missing}`;
+      if (error !== undefined)
+        notLoaded.set(grafanaKey(rule.uid), `rule ${JSON.stringify(rule.name)} (uid ${rule.uid}) ${error}`);
       return !isInFile;
     });
     if (rules.length === 0) return [];
@@ -415,18 +415,18 @@ export const sourcesQueriedBy = (
 function loadSources(
   given: ConfigurationFiles['dataSources'],
   deps: RuleSetDeps,
-  { problems, warnings }: Record<'problems' | 'warnings', string[]>,
+  { errors, warnings }: Record<'errors' | 'warnings', string[]>,
   before: RuleSet | undefined,
 ): Pick<RuleSet, 'sources' | 'unsupported'> {
   const files = [given].flat();
   const unread: DocumentError[] = [];
-  const decoded = decodeDataSources(joinedSources(files, deps, problems, unread), deps.variables);
+  const decoded = decodeDataSources(joinedSources(files, deps, errors, unread), deps.variables);
   const { dataSources, unsupported } = decoded;
   const lineIn = (error: DocumentError): string => lineOf(error.file ?? files[0]?.file ?? '', error);
-  problems.push(...decoded.errors.map(lineIn));
+  errors.push(...decoded.errors.map(lineIn));
   warnings.push(...[...unread, ...decoded.warnings].map(lineIn));
-  if (problems.length > 0) {
-    if (before === undefined) throw AppError.invalid(problems.join('\n'), { problems });
+  if (errors.length > 0) {
+    if (before === undefined) throw AppError.invalid(errors.join('\n'), { fileErrors: errors });
     return { sources: before.sources, unsupported: new Map([...before.unsupported, ...unsupported]) };
   }
   const sources = dataSources.map((config): readonly [string, LoadedSource] => {
@@ -441,19 +441,19 @@ function loadSources(
 
 /**
  * Like in Grafana, a data source replaces an earlier one with the same name. Files that cannot be read are left out, and
- * added to `problems`.
+ * added to `errors`.
  */
 function joinedSources(
   files: readonly SourceFile[],
   { readDocument, settings, variables }: RuleSetDeps,
-  problems: string[],
+  errors: string[],
   warnings: DocumentError[],
 ): DocNode {
   const documents = files.flatMap(({ file, text }) => {
     try {
       return [{ file, document: readDocument(text) }];
     } catch (cause) {
-      problems.push(`${file}: ${messageOf(cause)}`);
+      errors.push(`${file}: ${messageOf(cause)}`);
       return [];
     }
   });
@@ -479,7 +479,7 @@ function joinedSources(
       const name = fieldAt(source, 'name')?.node;
       sources.set(name?.kind === 'scalar' ? name.text : source.node, source.node);
     }
-    problems.push(...root.errors.list.map((error) => lineOf(file, error)));
+    errors.push(...root.errors.list.map((error) => lineOf(file, error)));
   }
   const at = { line: 1, column: 1 };
   const version: DocNode = { kind: 'scalar', text: '1', isPlain: true, ...at };
@@ -512,6 +512,6 @@ const hashOf = ({ dataSources, provisioning, rules }: ConfigurationFiles, revisi
   LabelSet.of([
     ['', String(revision)],
     ...[...[dataSources].flat(), ...rules, ...provisioning].map(
-      ({ file, text }) => [file, typeof text === 'string' ? text : text.problem] as const,
+      ({ file, text }) => [file, typeof text === 'string' ? text : text.error] as const,
     ),
   ]).hash;

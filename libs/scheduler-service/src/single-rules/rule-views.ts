@@ -28,7 +28,7 @@ export function ruleSummaries(deps: RuleApiDeps, isOnlyFailing: boolean): RuleSu
       .filter((shown) => !isOnlyFailing || stateOf(shown) === 'failing')
       .map((shown) => summaryOf(shown, group, deps)),
   );
-  return { rules, problems: deps.ruleSet().problems, health: healthOf(deps) };
+  return { rules, errors: deps.ruleSet().errors, health: healthOf(deps) };
 }
 
 function healthOf({ clock, groups, outages }: RuleApiDeps): NonNullable<RuleSummaries['health']> {

@@ -259,7 +259,7 @@ describe.skipIf(missingProgram('mariadbd', 'mariadb-server') !== undefined)('MyS
   });
 
   it('says what to do if it cannot read from the database', async () => {
-    const problems: readonly (readonly [settings: string, code: string, message: RegExp])[] = [
+    const cases: readonly (readonly [settings: string, code: string, message: RegExp])[] = [
       [
         'sslmode: disable, password: wrong',
         'precondition',
@@ -274,7 +274,7 @@ describe.skipIf(missingProgram('mariadbd', 'mariadb-server') !== undefined)('MyS
       ['sslmode: verify-full', 'precondition', /\(check sslmode and tls of the data source\)$/],
       ["sslmode: verify-full, tls: {ca: '${CA}'}", 'precondition', /\(check sslmode and tls/],
     ];
-    for (const [settings, code, message] of problems)
+    for (const [settings, code, message] of cases)
       await expect(ask('SELECT 1 AS value', {}, open(settings))).rejects.toMatchObject({
         code,
         message: expect.stringMatching(message) as string,

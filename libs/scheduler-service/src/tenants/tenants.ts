@@ -33,7 +33,7 @@ export interface TenantList {
   /** The names were not checked yet. */
   readonly tenants: ReadonlyMap<Tenant, ConfigurationSource>;
   /** The errors of files that belong to no known tenant. */
-  readonly problems: readonly string[];
+  readonly errors: readonly string[];
   readonly limits?: { readonly file: string; readonly text: string } | undefined;
 }
 
@@ -89,7 +89,7 @@ interface Known {
 }
 
 /** Maximum number of tenants whose errors are in one message. All are logged. */
-const PROBLEMS_SHOWN_MAX = 20;
+const ERRORS_SHOWN_MAX = 20;
 
 /** Errors that belong to no tenant are counted under this name, which no tenant can have. */
 const NO_TENANT = '/';
@@ -134,7 +134,7 @@ class Tenants {
       meter: this.#meters.of(''),
       acquireConnection: this.#queries.of(''),
       waitForTimeSlice: timeSlicer(parts.timers),
-      problemsOfTenants: () => this.#problems(),
+      errorsOfTenants: () => this.#errors(),
     });
     await this.#apply(list);
     this.ready = Promise.all(this.#all().map(({ ready }) => ready)).then(() => void (this.#isReady = true));
@@ -182,15 +182,15 @@ class Tenants {
   reload({ withDefault }: { readonly withDefault: boolean }): Promise<void> {
     const reload = async (): Promise<void> => {
       if (this.#isStopped) return;
-      const problems: string[] = [];
-      const note = (cause: unknown): void => void problems.push(messageOf(cause));
+      const errors: string[] = [];
+      const note = (cause: unknown): void => void errors.push(messageOf(cause));
       if (withDefault) await this.default.reload().catch(note);
       const list = await this.#list().catch((cause: unknown) => {
         this.#report([messageOf(cause)]);
         note(cause);
       });
-      if (list !== undefined) problems.push(...(await this.#apply(list)));
-      if (problems.length > 0) throw errorOf(problems);
+      if (list !== undefined) errors.push(...(await this.#apply(list)));
+      if (errors.length > 0) throw errorOf(errors);
     };
     const done = this.#reloading.then(reload);
     this.#reloading = done.catch(() => undefined);
@@ -221,14 +221,14 @@ class Tenants {
   }
 
   /** The viewers of the default tenant read this, so it names no tenant. */
-  #problems(): readonly string[] {
+  #errors(): readonly string[] {
     const failed = this.#meters.tenantsWith(reloadMetrics.successful, 0);
     const count = failed.filter((tenant) => this.#known.has(tenant)).length;
-    const problems = [
+    const errors = [
       ...(count > 0 ? [`the files of ${count} ${count === 1 ? 'tenant' : 'tenants'} are invalid`] : []),
       ...(failed.includes(NO_TENANT) ? ['the folder, a file in it or the limits cannot be read'] : []),
     ];
-    return problems.map((problem) => `--tenants.path: ${problem}; see the log of the scheduler`);
+    return errors.map((error) => `--tenants.path: ${error}; see the log of the scheduler`);
   }
 
   #refusalOf(tenant: Tenant): AppError {
@@ -269,8 +269,8 @@ class Tenants {
   }
 
   /** Tenants are loaded side by side, so that they wait for an unreachable database together. Returns their errors. */
-  async #apply({ problems, tenants }: TenantList): Promise<readonly string[]> {
-    const ofNobody = [...problems];
+  async #apply({ errors, tenants }: TenantList): Promise<readonly string[]> {
+    const ofNobody = [...errors];
     this.#state.clear();
     const removed = [...this.#known.keys()].filter((tenant) => !tenants.has(tenant));
     const loads = [...tenants].flatMap(([tenant, configuration]) => {
@@ -279,15 +279,15 @@ class Tenants {
       ofNobody.push(`--tenants.path: tenant ${error}`);
       return [];
     });
-    const [errors] = await Promise.all([Promise.all(loads), ...removed.map((each) => this.#remove(each))]);
+    const [ofTenants] = await Promise.all([Promise.all(loads), ...removed.map((each) => this.#remove(each))]);
     this.edits = combinedEdits(this.#all().map(({ edits }) => edits));
     this.#report(ofNobody);
-    return [...ofNobody, ...errors.flat()];
+    return [...ofNobody, ...ofTenants.flat()];
   }
 
-  #report(problems: readonly string[]): void {
-    this.#meters.of(NO_TENANT).set(reloadMetrics.successful, problems.length > 0 ? 0 : 1, {});
-    for (const err of problems)
+  #report(errors: readonly string[]): void {
+    this.#meters.of(NO_TENANT).set(reloadMetrics.successful, errors.length > 0 ? 0 : 1, {});
+    for (const err of errors)
       this.#parts.logger.error('Cannot load the files of tenants; fix them and reload', { err });
   }
 
@@ -355,10 +355,10 @@ class Tenants {
 const isForAllTenants = (request: HttpRequest): boolean =>
   namedTenant(request) === undefined && hasEverywhere(request.identity?.grants, 'administer');
 
-function errorOf(problems: readonly string[]): AppError {
-  const more = problems.length - PROBLEMS_SHOWN_MAX;
+function errorOf(errors: readonly string[]): AppError {
+  const more = errors.length - ERRORS_SHOWN_MAX;
   return AppError.invalid(
-    [...problems.slice(0, PROBLEMS_SHOWN_MAX), ...(more > 0 ? [`and ${more} more`] : [])].join('\n'),
+    [...errors.slice(0, ERRORS_SHOWN_MAX), ...(more > 0 ? [`and ${more} more`] : [])].join('\n'),
   );
 }
 

@@ -441,7 +441,7 @@ export class World {
         ([name, files]) => [name, { load: () => Promise.resolve(tenants?.get(name) ?? files) }] as const,
       );
       const limits = { file: 'limits.yml', text: JSON.stringify(this.limits) };
-      return Promise.resolve({ tenants: new Map(sources), problems: [], limits });
+      return Promise.resolve({ tenants: new Map(sources), errors: [], limits });
     };
     const scheduler = await (tenants === undefined
       ? startScheduler(parts)

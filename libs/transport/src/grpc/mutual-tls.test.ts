@@ -144,7 +144,7 @@ describe('a port protected by the cluster secret', () => {
     const logged = ({ lines }: CaptureLogger): readonly unknown[] =>
       lines.filter(({ facts }) => String(facts['err']).includes('does not know this cluster secret'));
     await expect.poll(() => [logged(server).length, logged(client).length]).toEqual([1, 1]);
-    expect(security.problems).toEqual([
+    expect(security.errors).toEqual([
       `${address}: the other side does not know this cluster secret; give both services the same --cluster.secret-file`,
     ]);
   });
@@ -154,7 +154,7 @@ describe('a port protected by the cluster secret', () => {
     const security = await grpcSecurity('receivers', { secretFile: secretFile(), logger });
     for (const why of ['one', 'two', 'three']) security.report('Refused', '10.0.0.7', why);
     expect(logger.lines).toHaveLength(1);
-    expect(security.problems).toEqual(['10.0.0.7: three']);
+    expect(security.errors).toEqual(['10.0.0.7: three']);
   });
 
   it('is rejected by a client that expects another service name', async () => {
@@ -210,9 +210,9 @@ describe('while a cluster is upgraded', () => {
     const link = dialGrpc(address);
     ends.push(() => link.close());
     await link.call(ReceiversMethods.describe, {}, { deadlineMs: 15_000 });
-    expect(security.problems).toEqual(['127.0.0.1: connected without TLS']);
+    expect(security.errors).toEqual(['127.0.0.1: connected without TLS']);
     link.close();
-    await expect.poll(() => security.problems).toEqual([]);
+    await expect.poll(() => security.errors).toEqual([]);
   });
 
   it('a client with --grpc.insecure also reaches a server without TLS, and logs it', async () => {

@@ -44,7 +44,7 @@ interface GrpcSecurityOptions {
   readonly logger: Logger;
 }
 
-interface Problem {
+interface Error {
   readonly text: string;
   readonly loggedAt: MonoMs;
   readonly seenAt: MonoMs;
@@ -61,7 +61,7 @@ export class GrpcSecurity {
   readonly credentials: FreshFiles<Credentials> | undefined;
   readonly #clock: Clock;
   readonly #logger: Logger;
-  readonly #problems = new Map<string, Problem>();
+  readonly #errors = new Map<string, Error>();
   readonly #unencrypted = new Map<Socket, string>();
 
   private constructor(
@@ -105,14 +105,13 @@ export class GrpcSecurity {
   report(message: string, address: string, why: string): void {
     const host = hostOf(address);
     const now = this.#clock.mono();
-    for (const [each, { seenAt }] of this.#problems)
-      if (now - seenAt >= RECENT_MS) this.#problems.delete(each);
-    const known = this.#problems.get(host);
-    if (known === undefined && this.#problems.size >= HOSTS_MAX) return;
+    for (const [each, { seenAt }] of this.#errors) if (now - seenAt >= RECENT_MS) this.#errors.delete(each);
+    const known = this.#errors.get(host);
+    if (known === undefined && this.#errors.size >= HOSTS_MAX) return;
     // A new text alone does not cause a new line, or anyone on the network could fill the log.
     const isLogged = known === undefined || now - known.loggedAt >= RECENT_MS;
     const loggedAt = isLogged ? now : known.loggedAt;
-    this.#problems.set(host, { text: `${host}: ${why}`, loggedAt, seenAt: now });
+    this.#errors.set(host, { text: `${host}: ${why}`, loggedAt, seenAt: now });
     if (isLogged) this.#logger.warn(message, { host, err: why });
   }
 
@@ -124,9 +123,9 @@ export class GrpcSecurity {
   }
 
   /** Problems of the last minute, one for each host, and open connections without TLS. */
-  get problems(): readonly string[] {
+  get errors(): readonly string[] {
     const now = this.#clock.mono();
-    const failed = [...this.#problems.values()].filter(({ seenAt }) => now - seenAt < RECENT_MS);
+    const failed = [...this.#errors.values()].filter(({ seenAt }) => now - seenAt < RECENT_MS);
     return [...new Set([...failed.map(({ text }) => text), ...this.#unencrypted.values()])].slice(
       0,
       HOSTS_MAX,

@@ -60,8 +60,8 @@ export interface ServedTls extends ReadTls {
 /** Throws AppError `invalid`, which names file, line and field, or an error of reading a file. */
 export async function openWebSecurity(options: WebSecurityOptions): Promise<WebSecurity> {
   const loaded = await loadFiles(options, undefined);
-  const problem = loaded.configProblem ?? loaded.tlsProblem;
-  if (problem !== undefined) throw AppError.invalid(problem);
+  const error = loaded.configError ?? loaded.tlsError;
+  if (error !== undefined) throw AppError.invalid(error);
   return new WebSecurity(options, loaded);
 }
 
@@ -70,9 +70,9 @@ interface LoadedFiles {
   readonly signatures: string;
   /** The last valid configuration. */
   readonly config: WebConfig;
-  readonly configProblem: string | undefined;
+  readonly configError: string | undefined;
   readonly tls: ReadTls | undefined;
-  readonly tlsProblem: string | undefined;
+  readonly tlsError: string | undefined;
 }
 
 export class WebSecurity {
@@ -84,7 +84,7 @@ export class WebSecurity {
   #checking: Promise<void> | undefined;
   #buckets: (Readonly<Record<Lane, TokenBucket>> & { readonly guesses: TokenBuckets }) | undefined;
   #hashes: readonly string[] = [];
-  #loggedProblem: string | undefined;
+  #loggedError: string | undefined;
   #served: ServedTls | undefined;
 
   constructor(options: WebSecurityOptions, first: LoadedFiles) {
@@ -179,24 +179,24 @@ export class WebSecurity {
 
   #logChange(loaded: LoadedFiles): void {
     const { logger, path: file } = this.#options;
-    const problem = loaded.configProblem ?? loaded.tlsProblem;
-    if (problem === undefined) {
+    const error = loaded.configError ?? loaded.tlsError;
+    if (error === undefined) {
       logger.info('Read the web configuration file again', { file });
       if ((loaded.config.tls !== undefined) !== this.#isTls)
         logger.warn('Turning TLS on or off requires a restart; keeping the current mode', { file });
-    } else if (problem !== this.#loggedProblem) {
+    } else if (error !== this.#loggedError) {
       const message =
-        loaded.configProblem === undefined
+        loaded.configError === undefined
           ? 'Cannot use the changed certificates; keeping the last valid ones. Fix the files'
           : 'Cannot use the web configuration file; rejecting every request until it is fixed';
-      logger.error(message, { file, err: problem });
+      logger.error(message, { file, err: error });
     }
-    this.#loggedProblem = problem;
+    this.#loggedError = error;
   }
 
   #decide(authorization: string | undefined, address: string): Verdict | Promise<Verdict> {
-    const { config, configProblem } = this.#loaded;
-    if (configProblem !== undefined) return refusedFor('config', []);
+    const { config, configError } = this.#loaded;
+    if (configError !== undefined) return refusedFor('config', []);
     const { headers, tls, users } = config;
     if (users.size === 0) {
       const { isRequired, isVerified } = tls?.clientAuth ?? NO_CLIENT_AUTH;
@@ -238,7 +238,7 @@ const refusedFor = (refusal: Refusal, headers: Verdict['headers']): Verdict => (
  */
 async function loadFiles(options: WebSecurityOptions, before: LoadedFiles | undefined): Promise<LoadedFiles> {
   const { path } = options;
-  const isWhole = before?.configProblem === undefined && before?.tlsProblem === undefined;
+  const isWhole = before?.configError === undefined && before?.tlsError === undefined;
   if (
     before !== undefined &&
     isWhole &&
@@ -251,14 +251,14 @@ async function loadFiles(options: WebSecurityOptions, before: LoadedFiles | unde
   try {
     config = readWebConfig(readYaml(await readTextFile(path)));
   } catch (cause) {
-    const problem = withPath(path, cause);
-    if (before === undefined) throw AppError.invalid(problem);
-    return { ...before, configProblem: problem };
+    const error = withPath(path, cause);
+    if (before === undefined) throw AppError.invalid(error);
+    return { ...before, configError: error };
   }
   const [, ...others] = filesOf(config, path);
   const signatures = others.length === 0 ? own : `${own},${await signaturesOf(others)}`;
-  const { tls = before?.tls, problem } = await tlsOf(config, path);
-  return { signatures, config, configProblem: undefined, tls, tlsProblem: problem };
+  const { tls = before?.tls, error } = await tlsOf(config, path);
+  return { signatures, config, configError: undefined, tls, tlsError: error };
 }
 
 const filesOf = (config: WebConfig, path: string): readonly string[] => [path, ...tlsFiles(config.tls, path)];
@@ -266,12 +266,12 @@ const filesOf = (config: WebConfig, path: string): readonly string[] => [path, .
 async function tlsOf(
   config: WebConfig,
   path: string,
-): Promise<{ readonly tls?: ReadTls; readonly problem?: string | undefined }> {
+): Promise<{ readonly tls?: ReadTls; readonly error?: string | undefined }> {
   if (config.tls === undefined) return {};
   try {
     return { tls: await readTls(config.tls, path) };
   } catch (cause) {
-    return { problem: withPath(path, cause) };
+    return { error: withPath(path, cause) };
   }
 }
 

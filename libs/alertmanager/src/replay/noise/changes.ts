@@ -67,7 +67,7 @@ const composedOf = ({ readDocument, written }: ReplayInput): ComposedConfigurati
         document: readDocument(written, { areMergesInOrder: true }),
         templates: [],
         warnings: [],
-        problems: [],
+        brokenParts: [],
       }
     : written;
 

@@ -119,11 +119,11 @@ function rowsOf(status: number, text: string, what: string): readonly Row[] {
   if (answer === undefined)
     throw new AppError('unavailable', `${what}: HTTP ${status}, expected JSON: ${text.slice(0, 200)}`);
   const [result] = itemsIn(answer['results']) as readonly (Facts | undefined)[];
-  const problem = answer['error'] ?? answer['message'] ?? result?.['error'];
-  if (problem !== undefined || status >= 300)
+  const refusal = answer['error'] ?? answer['message'] ?? result?.['error'];
+  if (refusal !== undefined || status >= 300)
     throw new AppError(
       status >= 500 ? 'unavailable' : 'invalid',
-      `${what}: InfluxDB refuses the query: ${typeof problem === 'string' ? problem : `HTTP ${status}`}`,
+      `${what}: InfluxDB refuses the query: ${typeof refusal === 'string' ? refusal : `HTTP ${status}`}`,
     );
   return itemsIn(result?.['series']).map((series) => {
     const { columns, name, tags, values } = series as Partial<Row>;
