@@ -103,9 +103,13 @@ export const clusterMetrics = {
   },
   publishFailures: {
     name: 'alertmanager_cluster_messages_publish_failures_total',
-    help: 'Messages that Redis or NATS did not take; the whole state is published when it is back.',
+    help: 'Messages that Redis or NATS did not take; the whole state is published when it is back. With gossip, it stays 0.',
     type: 'counter',
     labels: ['msg_type', 'reason'],
+    initial: [
+      { msg_type: 'update', reason: 'buffer_overflow' },
+      { msg_type: 'update', reason: 'redis_issue' },
+    ],
   },
   nameConflicts: {
     name: 'alertmanager_cluster_peer_name_conflicts_total',

@@ -1,0 +1,2 @@
+export * from './certificate.ts';
+export { endServers, startRedis, startRedisCluster, startSecureRedis, startSentinels } from './servers.ts';
