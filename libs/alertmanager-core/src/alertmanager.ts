@@ -30,7 +30,8 @@ import type { AlertmanagerParts } from './parts.ts';
 import type { PeerRequests } from './replication/peer-requests.ts';
 import { ReplicaNames } from './replication/replica-names.ts';
 import { ReplicatedRecords } from './replication/replicated-records.ts';
-import { tickWithIntake } from './alerts/pauses.ts';
+import { CHECK_MS } from './alerts/postponed-timeouts.ts';
+import { Recovery } from './alerts/recovery.ts';
 import { ReadinessGate } from './readiness-gate.ts';
 import { reloads } from './configuration/reloads.ts';
 import { boundedReads } from './configuration/secret-files.ts';
@@ -148,6 +149,7 @@ export async function startCore<Feature extends CoreFeature>(
   const discovery = parts.receiversDns && new ReceiversDiscovery(parts.receiversDns, receivers, parts);
   await discovery?.start();
   const gate = new ReadinessGate();
+  const recovery = new Recovery(parts);
   const confirmedChanges = new ConfirmedChanges(parts);
   const meters = new TenantMeters(meter);
   const exchange = new AlertExchange({
@@ -181,6 +183,7 @@ export async function startCore<Feature extends CoreFeature>(
       exchange,
       receivers,
       gate,
+      recoveryMs: recovery.leftMs,
       startAt: () => clock.wall() + Math.floor(startAt - clock.mono()),
       limits,
       memory,
@@ -298,8 +301,10 @@ export async function startCore<Feature extends CoreFeature>(
   collectMetrics(parts, tenants, figures);
   life.onStop('stop maintenance', 1_000, maintenance(parts, tenants, records));
   if (parts.isReplay !== true) {
-    const endTicking = tickWithIntake(timers, () => {
-      for (const each of tenants.all()) each.alerts.timeouts.tick();
+    recovery.start();
+    life.onStop('stop watching for pauses', 1_000, () => Promise.resolve(recovery.stop()));
+    const endTicking = every(timers, CHECK_MS, () => {
+      for (const each of tenants.all()) each.alerts.timeouts.check();
     });
     life.onStop('stop postponing timeouts', 1_000, () => Promise.resolve(endTicking()));
     const endComparing = every(timers, COMPARE_CLOCKS_MS, () => {

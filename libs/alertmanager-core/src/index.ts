@@ -34,7 +34,6 @@ export type { SingleMessage } from './notification/send-once.ts';
 export { commonOf, labelSetOf } from './notification/shorten.ts';
 export type { AlertmanagerParts } from './parts.ts';
 export { ANSWER_CHARS_MAX, PeerRequests } from './replication/peer-requests.ts';
-export { Pauses, tickWithIntake } from './alerts/pauses.ts';
 export { POSTPONED_MAX_MS } from './alerts/postponed-timeouts.ts';
 export type { ReplicatedLog } from './replication/replicated-log.ts';
 export {

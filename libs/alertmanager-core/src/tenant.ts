@@ -56,6 +56,8 @@ interface Deps extends SharedDeps {
   readonly committer: GroupCommitter;
   /** Called for each silence or record that is sent to the cluster. */
   readonly onBroadcast: (channel: string, entry: ChannelEntry) => void;
+  /** See `Recovery`. */
+  readonly recoveryMs: () => number;
   readonly limits: TenantLimits;
   readonly memory: AlertMemory;
   readonly allTenants: () => Iterable<TenantAlertmanager>;
@@ -126,6 +128,7 @@ export class TenantAlertmanager {
       resolveTimeoutMs: () => this.configuration.resolveTimeoutMs,
       isHeartbeat: (labels) => isHeartbeat(labels, this.configuration.watchdogs),
       mayMissRepeats: () => parts.hosting?.mayMissRepeats() === true,
+      recoveryMs: deps.recoveryMs,
       stay,
       isClustered: parts.cluster.view().status !== 'disabled',
       refused: this.refusedAlerts,

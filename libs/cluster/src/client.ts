@@ -12,8 +12,8 @@
  *  - `barrier()` delivers all messages of the worker before it checks for a stall.
  *  - There is one catch-up at a time, and `barrier()` returns undefined only if it began after the last stall.
  */
-import { AppError, orAppError } from '@tocsin/kernel';
-import type { Cancel, HostPort, MetricSpec, MonoMs, Seams } from '@tocsin/kernel';
+import { AppError, orAppError, watchPauses } from '@tocsin/kernel';
+import type { Cancel, HostPort, MetricSpec, MonoMs, PauseWatch, Seams } from '@tocsin/kernel';
 import { decodeAlertMessage, encodeAlertMessage } from './channel/alert-messages.ts';
 import type { AlertMessage } from './channel/alert-messages.ts';
 import type { ReplicaStatus } from './channel/envelope.ts';
@@ -34,13 +34,13 @@ interface ClusterClientDeps extends Seams {
   readonly port: MainPort;
   /** The same name as in the worker's `GossipConfig`. */
   readonly name: string;
-  /** Called every 500 ms while the main loop runs; the worker reads it as `StallSign.mainStamp`. */
+  /** Called several times a second while the main loop runs; the worker reads it as `StallSign.mainStamp`. */
   stampMain(now: MonoMs): void;
   /** Returns the worker's last `StallSign.stampWorker`, or any earlier time before its first one. */
   workerStamp(): MonoMs;
 }
 
-/** This is also the interval between heartbeats. */
+/** The interval between heartbeats. */
 const TICK_MS = 500;
 /** A thread that did not tick for longer has stalled, and its notification log may be outdated. */
 const STALL_MS = 1000;
@@ -74,7 +74,7 @@ class ClusterClient implements ClusterPort {
   /** The examination in progress. Callers share it. */
   #examining: Examining | undefined;
   #cancelTick: Cancel = () => undefined;
-  #lastRun: MonoMs = 0;
+  #pauses: PauseWatch | undefined;
   #startedAt: MonoMs = 0;
   /** The worker's stamp at the last stall, so that one stall is counted once. */
   #stalledStamp: MonoMs | undefined;
@@ -101,7 +101,17 @@ class ClusterClient implements ClusterPort {
     this.#phase = 'starting';
     this.#handlers = handlers;
     this.#deps.meter.declare(clusterMetrics);
-    this.#lastRun = this.#deps.clock.mono();
+    const stallMs = (): number => this.#stallMs;
+    this.#pauses = watchPauses(this.#deps, {
+      get longerThanMs() {
+        return stallMs();
+      },
+      onPause: (ms) => {
+        if (this.#phase === 'running') this.#onStall('main', ms);
+      },
+      // The worker tells the peers when this timestamp is old. That must only happen in a pause that is noticed here.
+      onTick: () => this.#deps.stampMain(this.#deps.clock.mono()),
+    });
     this.#tick();
     return new Promise((resolve, reject) => {
       this.#onStarted = (failure): void => (failure === undefined ? resolve() : reject(failure));
@@ -171,6 +181,7 @@ class ClusterClient implements ClusterPort {
     this.#phase = 'ended';
     this.#onLeft = undefined;
     this.#cancelTick();
+    this.#pauses?.stop();
     this.#finishCatchUp();
     this.#finishExamining(undefined);
   }
@@ -178,18 +189,15 @@ class ClusterClient implements ClusterPort {
   #tick(): void {
     this.#cancelTick = this.#deps.timers.after(TICK_MS, () => this.#tick());
     this.#lookForStall();
-    this.#deps.stampMain(this.#lastRun);
+    this.#deps.stampMain(this.#deps.clock.mono());
     if (this.#phase === 'running')
       this.#deps.port.post({ type: 'heartbeat', activity: this.leases.activity() });
   }
 
   /** Starts to catch up if this thread or the worker did not run for too long. */
   #lookForStall(): void {
+    if (this.#pauses?.check() === true || this.#phase !== 'running') return;
     const now = this.#deps.clock.mono();
-    const mainGapMs = now - this.#lastRun;
-    this.#lastRun = now;
-    if (this.#phase !== 'running') return;
-    if (mainGapMs > this.#stallMs) return this.#onStall('main', mainGapMs);
     const stamp = Math.max(this.#deps.workerStamp(), this.#startedAt);
     if (now - stamp <= this.#stallMs || stamp === this.#stalledStamp) return;
     this.#stalledStamp = stamp;

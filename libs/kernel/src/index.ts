@@ -37,6 +37,7 @@ export * from './back-off.ts';
 export * from './maps.ts';
 export * from './texts.ts';
 export * from './work-order.ts';
+export * from './pauses.ts';
 export type * from './entries.ts';
 export * from './append-only-store.ts';
 export * from './background-writer.ts';

@@ -37,6 +37,7 @@ import {
   type StreamHandlers,
   type Tracer,
   unary,
+  watchPauses,
 } from '@tocsin/kernel';
 import { instantOf } from '@tocsin/model';
 import type { ReadDocument } from '@tocsin/settings';
@@ -49,7 +50,6 @@ import { integrations as allIntegrations } from './integrations.ts';
 import { receiversMetrics as metrics } from './metrics.ts';
 import type { MailServer } from './mail/mail-server.ts';
 import { outcomeKey, Outcomes } from './outcomes.ts';
-import { PAUSE_MS, PauseWatch } from './pause-watch.ts';
 import { restrictedContext, type RestrictedClients } from './restricted.ts';
 
 /** Maximum number of unanswered requests in a stream. Further ones are rejected and have to be retried. */
@@ -59,6 +59,8 @@ export const NOTIFY_WINDOW = 256;
  * process.
  */
 const STALE_AFTER_MS = 3_000;
+/** Shorter pauses are harmless, because other replicas wait 2.5 seconds before they consider one unreachable. */
+const PAUSE_MS = 1_000;
 /** After a pause, it may take this long until we notice that the caller has disconnected. */
 const DISCONNECT_GRACE_MS = 250;
 /** Used if a request has no timeout. */
@@ -135,7 +137,6 @@ class Service {
   readonly descriptionsJson: string;
   readonly #parts: ReceiversParts;
   readonly #outcomes: Outcomes;
-  readonly #pauses: PauseWatch;
   readonly #templateReserve = new TemplateReserve();
   /** Keys are made by `outcomeKey`. */
   readonly #inProgress = new Map<string, Promise<NotifyOutcome>>();
@@ -153,7 +154,6 @@ class Service {
     );
     this.configurations = new Configurations({ ...parts, integrations });
     this.#outcomes = new Outcomes(parts.clock);
-    this.#pauses = new PauseWatch(parts, () => this.#inFlight > 0);
     parts.meter.declare(metrics);
     parts.meter.onCollect(() => parts.meter.set(metrics.inFlight, this.#inFlight, {}));
   }
@@ -272,13 +272,18 @@ class Service {
   async #send(request: NotifyRequest, name: string, integration: Integration): Promise<NotifyOutcome> {
     const { clock, dialRpc, http, mail, mailServer, mqtt, readSecret, meter, tracer } = this.#parts;
     this.#inFlight++;
-    if (request.mustBeCurrent === true) this.#pauses.start();
     const startedAt = clock.mono();
     const sending: { state: 'waiting' | 'begun' | 'outdated' } = { state: 'waiting' };
+    let hasPaused = false;
+    const onPause = (): void => void (hasPaused = true);
+    const pauses =
+      request.mustBeCurrent === true
+        ? watchPauses(this.#parts, { longerThanMs: PAUSE_MS, onPause })
+        : undefined;
     // Only checked before the first request, because a notification that was begun has to be completed.
     const maySend = (): boolean => {
-      if (sending.state === 'waiting')
-        sending.state = this.#pauses.hasPausedSince(startedAt) ? 'outdated' : 'begun';
+      pauses?.check();
+      if (sending.state === 'waiting') sending.state = hasPaused ? 'outdated' : 'begun';
       return sending.state === 'begun';
     };
     const timeoutMs =
@@ -307,6 +312,7 @@ class Service {
       deadline: startedAt + timeoutMs,
       traceparent: span.traceparent === '' ? request.traceparent : span.traceparent,
     });
+    pauses?.stop();
     this.#inFlight--;
     if (sending.state === 'outdated') {
       span.end('a process paused before the request was sent', 'outdated');

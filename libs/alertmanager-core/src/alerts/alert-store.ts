@@ -92,6 +92,7 @@ interface Deps extends Seams {
   /** Whether the timeout of the alert is a signal that must not be delayed. */
   readonly isHeartbeat: (labels: LabelSet) => boolean;
   readonly mayMissRepeats?: () => boolean;
+  readonly recoveryMs: () => number;
   readonly stay?: Stay;
   readonly isClustered?: boolean;
   readonly refused: RefusedAlerts;

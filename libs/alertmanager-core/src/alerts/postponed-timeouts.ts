@@ -23,21 +23,17 @@ import { isEndedBySender } from '@tocsin/alerting';
 import type { MonoMs, Seams, WallMs } from '@tocsin/kernel';
 import { addMs, msOf, type Alert, type LabelSet } from '@tocsin/model';
 import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
-import { Pauses, TICK_MS } from './pauses.ts';
+import { RECOVERY_MAX_MS } from './recovery.ts';
 
 export const POSTPONED_MAX_MS: number = 15 * 60_000;
-/**
- * After a short delay, the input only has to be read. During a long one, senders give up, and their next repeat may
- * take minutes. So the time to recover grows with the delays.
- */
-const RECOVERY_FACTOR = 4;
-const RECOVERY_MAX_MS = 5 * 60_000;
+/** `check` is called at least this often. */
+export const CHECK_MS = 1_000;
 /** A scheduler repeats its report every few seconds, but it may be too busy for that. */
 const SCHEDULER_REPORT_MS = 2 * 60_000;
 /** Prometheus repeats an alert within 2 minutes. */
 const NEXT_REPEAT_MS = 150_000;
 /** Alerts are postponed this long before their end, so that they need not be searched before every decision. */
-const LOOK_AHEAD_MS = 2 * TICK_MS;
+const LOOK_AHEAD_MS = 2 * CHECK_MS;
 
 const postponements = new WeakMap<Alert, { readonly stated: Alert; readonly at: WallMs }>();
 
@@ -54,13 +50,14 @@ interface Deps<Held> extends Seams {
   readonly mayMissRepeats?: () => boolean;
   /** Whether the cluster warns about pauses of this process, so that their effects need no second warning. */
   readonly isClustered?: boolean;
+  /** See `Recovery`. */
+  readonly recoveryMs: () => number;
   readonly replace: (held: Held, alert: Alert) => void;
 }
 
 export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
   readonly #deps: Deps<Held>;
-  readonly #pauses: Pauses;
-  #recoveredAt: MonoMs = -Infinity;
+  #checkedAt: MonoMs | undefined;
   #schedulerBehindUntil: MonoMs = -Infinity;
   #peerBehindUntil: MonoMs = -Infinity;
   #elsewhereUntil: MonoMs = -Infinity;
@@ -72,11 +69,6 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
 
   constructor(deps: Deps<Held>) {
     this.#deps = deps;
-    this.#pauses = new Pauses(deps.clock, (lateMs) => {
-      const now = deps.clock.mono();
-      const recoveredAt = Math.max(now, this.#recoveredAt) + RECOVERY_FACTOR * lateMs;
-      this.#recoveredAt = Math.min(recoveredAt, now + RECOVERY_MAX_MS);
-    });
     deps.meter.add(metrics.timeoutsPostponed, 0, {});
     // The first check follows the restore, which may take long.
     this.#noteMissedRepeats();
@@ -89,23 +81,13 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
 
   /** Grows with the recent delays of this process, and is 0 if it has had enough CPU time for a while. */
   get recoveryMs(): number {
-    return Math.max(0, this.#recoveredAt - this.#deps.clock.mono());
+    return this.#deps.recoveryMs();
   }
 
   /** For how much longer repeats may be late, in whole milliseconds; 0 if they are on time. */
   get lateForMs(): number {
-    const until = Math.max(
-      this.#recoveredAt,
-      this.#schedulerBehindUntil,
-      this.#peerBehindUntil,
-      this.#elsewhereUntil,
-    );
-    return Math.max(0, Math.ceil(until - this.#deps.clock.mono()));
-  }
-
-  tick(): void {
-    this.check();
-    this.#pauses.tick();
+    const until = Math.max(this.#schedulerBehindUntil, this.#peerBehindUntil, this.#elsewhereUntil);
+    return Math.ceil(Math.max(this.recoveryMs, until - this.#deps.clock.mono()));
   }
 
   onSchedulerBehind(): void {
@@ -117,11 +99,12 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
   check(): void {
     const { clock } = this.#deps;
     const now = clock.mono();
-    const sinceTickMs = this.#pauses.check();
+    const sinceCheckMs = now - (this.#checkedAt ?? now);
+    this.#checkedAt = now;
     this.#noteMissedRepeats();
     if (this.lateForMs > 0) {
-      this.#since ??= clock.wall() - sinceTickMs;
-      if (now - this.#searchedAt >= TICK_MS) this.#search();
+      this.#since ??= clock.wall() - sinceCheckMs;
+      if (now - this.#searchedAt >= CHECK_MS) this.#search();
     } else if (this.#since !== undefined) {
       this.#since = undefined;
       this.#search();
@@ -190,8 +173,7 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
       'Alerts were not repeated in time; they keep firing for at most 15 minutes. Check the CPU of the service that is behind, and the duration of queries',
       {
         alerts,
-        behind:
-          clock.mono() < Math.max(this.#recoveredAt, this.#peerBehindUntil) ? 'alertmanager' : 'scheduler',
+        behind: this.recoveryMs > 0 || clock.mono() < this.#peerBehindUntil ? 'alertmanager' : 'scheduler',
       },
     );
   }

@@ -145,7 +145,8 @@ describe('an alert that was due and ends before anybody was notified', () => {
     ['is not sent if it had ended before the late flush was due', 5 * SECOND, []],
   ])('%s', async (_, forMs, expected) => {
     const alertmanager = await started(new FakeCluster());
-    await alertmanager.post(down(alertmanager, forMs));
+    // The pause would postpone the timeout of any alert but a heartbeat.
+    await alertmanager.post(down(alertmanager, forMs, 'Watchdog'));
     await alertmanager.pause(30 * SECOND);
     await alertmanager.run(5 * MINUTE);
     expect(messages(alertmanager)).toEqual(expected);

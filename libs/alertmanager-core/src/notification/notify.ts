@@ -79,7 +79,7 @@ export interface NotifyDeps extends OutcomeDeps {
   readonly peerTimeoutMs: number;
   /** Returns the settings for a receivers replica. Rejects with AppError if a file cannot be read. */
   readonly readSettings: (integration: IntegrationConfig) => Promise<IntegrationSettings>;
-  /** See `PostponedTimeouts.recoveryMs`. */
+  /** See `Recovery`. */
   readonly recoveryMs: () => number;
   readonly destinations: Destinations;
   readonly stay: Stay;

@@ -39,8 +39,10 @@ import {
   nextSlice,
   runInOrder,
   SLICE_COST,
+  watchPauses,
   type Cancel,
   type MonoMs,
+  type PauseWatch,
   type Seams,
   type WallMs,
 } from '@tocsin/kernel';
@@ -93,13 +95,12 @@ const HELLO_WAIT_MS = 2_500;
 const CATCH_UP_PEERS = 3;
 /** A clock that is further ahead is considered broken and is ignored. */
 const LEAD_MAX_MS = 24 * 3_600_000;
-const PAUSE_CHECK_MS = 1_000;
 /**
  * If this thread did not run for longer than this, alerts may have timed out without a question to others.
  */
 const PAUSE_MS = 3_000;
-/** A longer time between two checks shows that this thread is short of CPU. */
-const LATE_MS = PAUSE_CHECK_MS + 250;
+/** A longer pause shows that this thread is short of CPU. */
+const LATE_MS = 500;
 /** After such a pause, notifications wait at most this long for answers. */
 const RECOVERY_MS = 3_000;
 /** If comparisons bring nothing new, they become less frequent, down to one in this many rounds. */
@@ -154,9 +155,7 @@ export class AlertExchange {
   /** How far the fastest clock of all replicas is ahead of this one. */
   #leadMs = 0;
   #round: Round | undefined;
-  #cancelPauseWatch: Cancel = () => undefined;
-  /** When this thread was last known to run. */
-  #ranAt: MonoMs;
+  #pauses: PauseWatch | undefined;
   #lateAt: MonoMs = -Infinity;
   /** When a sender last changed an alert here. */
   #changedAt: MonoMs = -Infinity;
@@ -178,7 +177,6 @@ export class AlertExchange {
     this.#deps = deps;
     this.requests = new PeerRequests({ ...deps, send: (peer, body) => this.#send(peer, body) });
     deps.meter.declare(metrics);
-    this.#ranAt = deps.clock.mono();
     this.#ending = new EndingAlerts({
       ...deps,
       peers: () => [...this.#peers.keys()],
@@ -188,13 +186,13 @@ export class AlertExchange {
 
   start(): void {
     this.#armCompare();
-    this.#watchForPauses();
+    this.#pauses = watchPauses(this.#deps, { longerThanMs: LATE_MS, onPause: (ms) => this.#onPause(ms) });
   }
 
   stop(): void {
     this.#isStopped = true;
     this.#cancelCompare();
-    this.#cancelPauseWatch();
+    this.#pauses?.stop();
     this.#cancelNews?.();
     this.#ending.stop();
     for (const { questions } of [...this.#peers.values(), ...this.#fetching.values()]) questions.stop();
@@ -225,7 +223,7 @@ export class AlertExchange {
     let news = this.#news.get(tenant);
     if (news === undefined) this.#news.set(tenant, (news = new Map()));
     news.set(fingerprint, 2);
-    this.#changedAt = this.#ranAt;
+    this.#changedAt = this.#deps.clock.mono();
     this.#ending.watch(tenant, alert);
     this.#cancelNews ??= this.#deps.timers.after(ANNOUNCE_MS, () => this.#announceNews());
   }
@@ -313,7 +311,7 @@ export class AlertExchange {
    * timed out only here. The promise resolves when the other replicas were asked.
    */
   whenCurrent(): Promise<void> | undefined {
-    this.#checkForPause();
+    this.#pauses?.check();
     return this.#recovering;
   }
 
@@ -381,18 +379,9 @@ export class AlertExchange {
 
   // ---- pauses -----------------------------------------------------------------------------------------
 
-  #watchForPauses(): void {
-    this.#cancelPauseWatch = this.#deps.timers.after(PAUSE_CHECK_MS, () => {
-      this.#watchForPauses();
-      this.#checkForPause();
-    });
-  }
-
-  #checkForPause(): void {
+  #onPause(pausedMs: number): void {
     const { clock, tenants } = this.#deps;
-    const pausedMs = clock.mono() - this.#ranAt;
-    this.#ranAt += pausedMs;
-    if (pausedMs > LATE_MS) this.#lateAt = this.#ranAt;
+    this.#lateAt = clock.mono();
     if (pausedMs < PAUSE_MS || this.#peers.size === 0 || !this.#isCaughtUp) return;
     const now = clock.wall();
     for (const { tenant, alerts } of tenants()) {

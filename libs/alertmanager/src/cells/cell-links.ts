@@ -7,14 +7,15 @@
  * in progress, and is pinged regularly. While it does not answer the pings, calls to it fail at once.
  */
 import type { Overview } from '@tocsin/alerting';
-import { Pauses } from '@tocsin/alertmanager-core';
 import { readCellInput } from '@tocsin/api';
 import { CellMethods } from '@tocsin/contracts';
 import {
   AppError,
   messageOf,
   unary,
+  watchPauses,
   type MonoMs,
+  type PauseWatch,
   type RpcHandler,
   type RpcLink,
   type Seams,
@@ -28,6 +29,11 @@ const PING_EVERY_MS = 5_000;
 /** The limit for the calls in progress to one replica. */
 const BYTES_MAX = 32 * 1024 * 1024;
 const BYTES_OF_CALL = 16 * 1024;
+const PAUSE_MS = 1_250;
+/** A timer that fires this soon after a pause may have come before an answer that is waiting. */
+const JUST_RESUMED_MS = 250;
+/** Requests that have waited through a pause are read within its length, and within this time. */
+const BACKLOG_MAX_MS = 10_000;
 const NO_BODY = new Uint8Array();
 
 export interface CellMessage<T> {
@@ -52,16 +58,16 @@ type Deps = Seams & Pick<CellParts, 'dial'>;
 export class CellReplica {
   readonly address: string;
   readonly #deps: Deps;
-  readonly #pauses: Pauses;
+  readonly #hasJustResumed: () => boolean;
   #link: RpcLink | undefined;
   #bytes = 0;
   /** Why the replica has not answered. This is undefined once it does. */
   #failure: string | undefined;
   #probeAt: MonoMs = -Infinity;
 
-  constructor(address: string, deps: Deps, pauses: Pauses) {
+  constructor(address: string, deps: Deps, hasJustResumed: () => boolean) {
     this.address = address;
-    this.#pauses = pauses;
+    this.#hasJustResumed = hasJustResumed;
     this.#deps = deps;
   }
 
@@ -114,7 +120,7 @@ export class CellReplica {
       (error: unknown) => {
         if (!(error instanceof AppError) || error.code !== 'deadline') return onEnd(undefined);
         // A deadline that has passed during a pause of this process says nothing about the replica.
-        onEnd(this.#pauses.hasJustResumed() ? this.#failure : messageOf(error));
+        onEnd(this.#hasJustResumed() ? this.#failure : messageOf(error));
       },
     );
   }
@@ -136,8 +142,8 @@ export const mayHaveArrived = (error: unknown): boolean =>
   (['deadline', 'cancelled', 'internal'].includes(error.code) || error.facts['mayHaveArrived'] === true);
 
 export class CellLinks {
-  /** The pauses of this process. It may run none of the tenants whose alerts it forwards, so it needs its own tick. */
-  readonly pauses: Pauses;
+  #pauses: PauseWatch | undefined;
+  #lastPause = { ms: 0, endedAt: -Infinity };
   readonly #deps: Deps;
   readonly #overview: () => Overview;
   readonly #replicas = new Map<string, CellReplica>();
@@ -147,21 +153,36 @@ export class CellLinks {
   constructor(deps: Deps, overview: () => Overview) {
     this.#deps = deps;
     this.#overview = overview;
-    this.pauses = new Pauses(deps.clock);
     this.answer(ping, () => Promise.resolve({ value: null }));
+  }
+
+  /** To be called when this process begins to serve requests, since its start is no pause. */
+  watchForPauses(): void {
+    this.#pauses = watchPauses(this.#deps, {
+      longerThanMs: PAUSE_MS,
+      behind: 'intake',
+      onPause: (ms) => (this.#lastPause = { ms, endedAt: this.#deps.clock.mono() }),
+    });
   }
 
   /** Whether a request that is read now may have waited through a pause of this process. */
   get hasUnreadRequests(): boolean {
-    this.pauses.check();
-    return this.pauses.waitedMs > 0;
+    return this.#sincePauseMs() < Math.min(this.#lastPause.ms, BACKLOG_MAX_MS);
+  }
+
+  #sincePauseMs(): number {
+    this.#pauses?.check();
+    return this.#deps.clock.mono() - this.#lastPause.endedAt;
   }
 
   replicasOf(cell: string): readonly CellReplica[] {
     return this.#addressesOf(cell).map((address) => {
       let replica = this.#replicas.get(address);
       if (replica === undefined)
-        this.#replicas.set(address, (replica = new CellReplica(address, this.#deps, this.pauses)));
+        this.#replicas.set(
+          address,
+          (replica = new CellReplica(address, this.#deps, () => this.#sincePauseMs() < JUST_RESUMED_MS)),
+        );
       return replica;
     });
   }
@@ -228,6 +249,7 @@ export class CellLinks {
   }
 
   close(): void {
+    this.#pauses?.stop();
     for (const replica of this.#replicas.values()) replica.close();
   }
 

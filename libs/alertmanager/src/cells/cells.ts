@@ -33,9 +33,11 @@ import {
   EditedTexts,
   messageOf,
   uuidV4,
+  watchPauses,
   withTimeout,
   type Cancel,
   type MonoMs,
+  type PauseWatch,
   type RuleChange,
 } from '@tocsin/kernel';
 import type { CellTable, Placement, Tenant } from '@tocsin/model';
@@ -76,7 +78,7 @@ export class Cells {
   #stepping: Promise<void> | undefined;
   #placing: Promise<void> | undefined;
   #confirming: Promise<void> | undefined;
-  #tickedAt: MonoMs | undefined;
+  #pauses: PauseWatch | undefined;
   #isFailing = false;
   #isStopped = false;
   #cancelTick: Cancel | undefined;
@@ -141,14 +143,7 @@ export class Cells {
 
   /** Returns undefined unless this process has just been paused. Otherwise it resolves when lost tenants are stopped. */
   whenConfirmed(): Promise<void> | undefined {
-    const now = this.#parts.clock.mono();
-    if (now - (this.#tickedAt ?? now) > PAUSE_MS) {
-      this.#tickedAt = now;
-      const confirming = this.#confirm().finally(() => {
-        if (this.#confirming === confirming) this.#confirming = undefined;
-      });
-      this.#confirming = confirming;
-    }
+    this.#pauses?.check();
     return this.#confirming;
   }
 
@@ -200,10 +195,17 @@ export class Cells {
       ),
       withTimeout(timers, WAIT_MS, 'the database', this.#renew()).catch(() => undefined),
     ]);
-    this.#tickedAt = clock.mono();
+    this.#pauses = watchPauses(this.#parts, {
+      longerThanMs: PAUSE_MS,
+      onPause: () => {
+        const confirming = this.#confirm().finally(() => {
+          if (this.#confirming === confirming) this.#confirming = undefined;
+        });
+        this.#confirming = confirming;
+      },
+    });
     this.#cancelTick = every(timers, ROUND_MS, () => {
       void this.whenConfirmed();
-      this.#tickedAt = clock.mono();
       this.#startRound();
       // Time alone can change what runs, and this also tries again if a tenant could not be started.
       this.own.settle();
@@ -222,6 +224,7 @@ export class Cells {
     if (this.#isStopped) return;
     this.#isStopped = true;
     this.#cancelTick?.();
+    this.#pauses?.stop();
     this.#cancelQuick?.();
     this.links.close();
     const left = Promise.resolve(this.#round).then(() => this.#leases.leave(this.#processId));

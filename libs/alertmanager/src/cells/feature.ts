@@ -1,5 +1,5 @@
 /** Makes this replica a part of one of several cells. */
-import { tickWithIntake, type AlertmanagerCore, type AlertmanagerParts } from '@tocsin/alertmanager-core';
+import type { AlertmanagerCore, AlertmanagerParts } from '@tocsin/alertmanager-core';
 import { CellMethods } from '@tocsin/contracts';
 import { unary } from '@tocsin/kernel';
 import type { Feature } from '../feature.ts';
@@ -41,8 +41,7 @@ export function cellsFeature(
     intercept: (request, route, locally) => forwarding?.http(request, route, locally) ?? locally(request),
     rpc(handlers, deps, http) {
       forwarding = new Forwarding({ ...deps, cells, trail: given.trail });
-      const stopTicking = tickWithIntake(parts.timers, () => cells.links.pauses.tick());
-      life.onStop('stop looking for pauses', 1_000, () => Promise.resolve(stopTicking()));
+      cells.links.watchForPauses();
       return [
         ...forwarding.serve(handlers, http),
         cells.links.rpc,

@@ -12,8 +12,8 @@
  *  - Each replica sends itself a message twice a second. While these echoes do not arrive, the silence of the
  *    others proves nothing.
  */
-import { AppError, delay, ignoreAppError, messageOf, orAppError, uuidV4 } from '@tocsin/kernel';
-import type { Cancel, MonoMs } from '@tocsin/kernel';
+import { AppError, delay, ignoreAppError, messageOf, orAppError, uuidV4, watchPauses } from '@tocsin/kernel';
+import type { Cancel, MonoMs, PauseWatch } from '@tocsin/kernel';
 import { compareUtf8, decodeUtf8, encodeUtf8, NO_BYTES } from '@tocsin/wire';
 import { OWN_CHANNEL } from '../channel/envelope.ts';
 import type { TcpPing } from '../channel/peer-presence.ts';
@@ -46,6 +46,8 @@ const usersOf = (name: string): string => `${OWN_CHANNEL}:name/${name}`;
 const ECHO_INTERVAL_MS = 500;
 /** An echo may take this long. It is less than the time after which silent replicas count as absent. */
 const MAX_ECHO_GAP_MS = 1500;
+/** A longer pause of this thread could make an echo seem too late. */
+const PAUSE_MS = 750;
 /** Gives the others time to subscribe again after the bus was unreachable. */
 const RESUBSCRIBE_MS = 3000;
 /** The readiness gate does not wait longer than this for an unreachable bus. */
@@ -97,7 +99,8 @@ class BusMembership implements Membership {
   readonly #goodbyes: string[] = [];
   #members: ReadonlySet<string>;
   #startedAt: MonoMs = 0;
-  #tickedAt: MonoMs = 0;
+  #pauses: PauseWatch | undefined;
+  #resumedAt: MonoMs = -Infinity;
   /** When the last echo arrived. */
   #echoedAt: MonoMs | undefined;
   #reconnectedAt: MonoMs = -Infinity;
@@ -130,9 +133,9 @@ class BusMembership implements Membership {
   }
 
   start(): void {
-    const now = this.#context.clock.mono();
-    this.#startedAt = now;
-    this.#tickedAt = now;
+    this.#startedAt = this.#context.clock.mono();
+    this.#pauses = watchPauses(this.#context, { longerThanMs: PAUSE_MS, onPause: () => this.#onPause() });
+    this.#loops.push(this.#pauses.stop);
     this.#applyMembers();
     this.#followChannels();
     this.#bus.open({
@@ -144,6 +147,9 @@ class BusMembership implements Membership {
 
   #onTrouble(why: string): void {
     const { clock, complaints } = this.#context;
+    this.#pauses?.check();
+    // The bus is not to blame for a timeout during a pause of this process. A real error comes again.
+    if (clock.mono() - this.#resumedAt < ECHO_INTERVAL_MS) return;
     complaints.warn('Cannot use the message bus; reconnecting', { bus: this.#bus.kind, why });
     for (const [error, at] of this.#errors)
       if (clock.mono() - at > RELATED_ERRORS_MS) this.#errors.delete(error);
@@ -367,11 +373,15 @@ class BusMembership implements Membership {
 
   // ---- time -----------------------------------------------------------------------------------------
 
+  #onPause(): void {
+    this.#resumedAt = this.#context.clock.mono();
+    // The echo may still be unread in the socket.
+    if (!this.#isUnreachable) this.#echoedAt = this.#resumedAt;
+  }
+
   #tick(): void {
+    this.#pauses?.check();
     const now = this.#context.clock.mono();
-    // This thread itself did not run, so the echo may still be unread in the socket.
-    if (now - this.#tickedAt > 2 * ECHO_INTERVAL_MS && !this.#isUnreachable) this.#echoedAt = now;
-    this.#tickedAt = now;
     if (!this.#isUnreachable && now - (this.#echoedAt ?? this.#startedAt) > MAX_ECHO_GAP_MS) {
       this.#isUnreachable = true;
       this.#mustCatchUp = true;

@@ -9,8 +9,8 @@
  *  - Entries are posted to the main thread before any view, receipt or answer that depends on them.
  *  - An envelope of entries is acknowledged only after the main thread has merged it.
  */
-import { AppError, uuidV4 } from '@tocsin/kernel';
-import type { Cancel, HostPort, Logger } from '@tocsin/kernel';
+import { AppError, uuidV4, watchPauses } from '@tocsin/kernel';
+import type { Cancel, HostPort, Logger, MonoMs, PauseWatch } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 import type { Connection } from '../channel/connection.ts';
 import { OWN_CHANNEL } from '../channel/envelope.ts';
@@ -29,9 +29,12 @@ import type { GossipPort, ToWorker } from './messages.ts';
 import { portLogger } from './port-logger.ts';
 import { ReadProgress } from './read-progress.ts';
 import type { CoreDeps, GossipCore, WorkerParts } from './seams.ts';
-import { StallWatch, TICK_MS } from './stall-watch.ts';
 import { WorkerMeter } from './worker-meter.ts';
 
+const WORKER_STALL_MS = 1000;
+/** The main thread cannot report its pause while it lasts, so the worker watches its timestamps. */
+const MAIN_STALL_MS = 2000;
+const MAIN_DEAD_MS = 30_000;
 const TICKS_PER_FLUSH = 4;
 const TICKS_PER_FLUSH_WHEN_SLOW = 20;
 const FACTS_INTERVAL_MS = 5000;
@@ -57,6 +60,7 @@ export function startWorkerCore(
 }
 
 type Phase = 'new' | 'running' | 'leaving' | 'stopped';
+type MainState = 'runs' | 'stalled' | 'dead';
 
 class WorkerCore implements GossipCore {
   readonly address: HostPort;
@@ -70,7 +74,6 @@ class WorkerCore implements GossipCore {
   readonly #entries: EntryFlow;
   readonly #membership: Membership;
   readonly #channel: OwnChannel;
-  readonly #stalls: StallWatch;
   readonly #reading: ReadProgress;
   readonly #catchUps: CatchUps;
   readonly #loops: Cancel[] = [];
@@ -78,6 +81,9 @@ class WorkerCore implements GossipCore {
   readonly #goodbyes: string[] = [];
   #name: string;
   #ticks = 0;
+  #pauses: PauseWatch | undefined;
+  #awakeSince: MonoMs;
+  #main: MainState = 'runs';
   #phase: Phase = 'new';
   #memberCount = 1;
   #status: ClusterView['status'] = 'settling';
@@ -115,7 +121,7 @@ class WorkerCore implements GossipCore {
     this.#membership = newMembership(this.#context());
     this.address = this.#membership.address;
     this.#channel = this.#newChannel();
-    this.#stalls = new StallWatch(now);
+    this.#awakeSince = now;
     this.#readinessGate = { startedAt: now, firstJoin: 'pending', countChangedAt: now };
     port.onMessage((message) => this.#receive(message));
   }
@@ -227,8 +233,8 @@ class WorkerCore implements GossipCore {
       case 'heartbeat':
         // The first heartbeat after a pause of the main thread must not be lost. Until it arrives, others
         // consider this replica absent and may send in its place.
-        if (this.#stalls.main !== 'runs') this.#tick();
-        if (this.#stalls.main === 'runs') this.#channel.heartbeat(message.activity);
+        if (this.#main !== 'runs') this.#tick();
+        if (this.#main === 'runs') this.#channel.heartbeat(message.activity);
         return;
       case 'status':
         return this.#channel.setStatus(message.status);
@@ -270,7 +276,15 @@ class WorkerCore implements GossipCore {
     const loop = (intervalMs: number, run: () => void): void => {
       this.#loops.push(startLoop(this.#deps, () => intervalMs, run));
     };
-    loop(TICK_MS, () => this.#tick());
+    this.#pauses = watchPauses(this.#deps, {
+      longerThanMs: WORKER_STALL_MS,
+      onPause: (forMs) => {
+        this.#awakeSince = this.#deps.clock.mono();
+        this.#port.post({ type: 'stalled', forMs });
+      },
+      onTick: () => this.#tick(),
+    });
+    this.#loops.push(this.#pauses.stop);
     loop(FACTS_INTERVAL_MS, () => this.#postFacts());
     loop(GARBAGE_INTERVAL_MS, () => this.#entries.collectGarbage());
   }
@@ -396,17 +410,20 @@ class WorkerCore implements GossipCore {
 
   #tick(): void {
     const now = this.#deps.clock.mono();
+    this.#pauses?.check();
     this.#deps.stall.stampWorker(now);
-    const { workerStalledMs, main, mainBefore } = this.#stalls.tick(now, this.#deps.stall.mainStamp());
-    if (workerStalledMs > 0) this.#port.post({ type: 'stalled', forMs: workerStalledMs });
-    if (main !== mainBefore) this.#onMainChange(main);
+    // If the whole process was paused, the worker may run first and see an old timestamp of the main thread.
+    const silentMs = now - Math.max(this.#deps.stall.mainStamp(), this.#awakeSince);
+    const main = silentMs > MAIN_DEAD_MS ? 'dead' : silentMs > MAIN_STALL_MS ? 'stalled' : 'runs';
+    if (main !== this.#main) this.#onMainChange(main);
     if (this.#membership.isCutOff) this.#channel.forgetSilence();
     this.#channel.tick();
     if (this.#ticks++ % (this.#channel.isSlow ? TICKS_PER_FLUSH_WHEN_SLOW : TICKS_PER_FLUSH) === 0)
       this.#flushMetrics();
   }
 
-  #onMainChange(main: StallWatch['main']): void {
+  #onMainChange(main: MainState): void {
+    this.#main = main;
     if (main === 'runs') return this.#logger.info('Main thread is running again');
     if (main === 'stalled') {
       this.#meter.add(clusterMetrics.stalls, 1, { thread: 'main' });

@@ -14,8 +14,8 @@
  * - The same applies after a pause that was long enough for others to take over its groups.
  */
 import { LabelSet } from '@tocsin/model';
-import { delay } from '@tocsin/kernel';
-import type { Cancel, MonoMs, RpcHandler, Seams } from '@tocsin/kernel';
+import { delay, watchPauses } from '@tocsin/kernel';
+import type { Cancel, MonoMs, PauseWatch, RpcHandler, Seams } from '@tocsin/kernel';
 import type { GroupRunner, ShownGroup } from '../rules/group-runner.ts';
 import type { InstanceStore, Restored, RuleKey, StoredInstance, StoredRow } from '../rules/instance-store.ts';
 import { ownershipMetrics } from '../metrics.ts';
@@ -79,7 +79,7 @@ export class Ownership {
   readonly #loadedVersions = new WeakMap<RuleRunner, number>();
   /** Groups whose last evaluation was not reported yet. */
   readonly #evaluated = new Set<GroupRunner>();
-  #lastHeartbeatAt: MonoMs = 0;
+  #pauses: PauseWatch | undefined;
   #catchUpUntil: MonoMs | undefined;
   #collectedAt: MonoMs = 0;
   #cancelHeartbeat: Cancel = () => undefined;
@@ -110,8 +110,11 @@ export class Ownership {
     for (const [rule, rows] of restored) for (const row of rows) this.#copies.merge({ rule, ...row });
     this.#followers.restored();
     const caughtUp = new Promise<void>((resolve) => (this.#onCaughtUp = resolve));
-    this.#lastHeartbeatAt = this.#deps.clock.mono();
-    this.#collectedAt = this.#lastHeartbeatAt;
+    this.#pauses = watchPauses(this.#deps, {
+      longerThanMs: SILENT_AFTER_MS,
+      onPause: () => this.#catchUpAgain(),
+    });
+    this.#collectedAt = this.#deps.clock.mono();
     this.#phase = 'catching-up';
     this.#peers.start();
     this.#heartbeat();
@@ -125,6 +128,7 @@ export class Ownership {
     this.#announce();
     if (canHandOver) await delay(this.#deps.timers, LEAVE_DELAY_MS);
     this.#cancelHeartbeat();
+    this.#pauses?.stop();
     this.#cancelHandover();
     this.#peers.stop();
     this.#onCaughtUp();
@@ -268,9 +272,7 @@ export class Ownership {
     const { clock, timers } = this.#deps;
     const now = clock.mono();
     this.#cancelHeartbeat = timers.after(HEARTBEAT_MS, () => this.#heartbeat());
-    const wasPaused = now - this.#lastHeartbeatAt > SILENT_AFTER_MS;
-    this.#lastHeartbeatAt = now;
-    if (wasPaused && this.#phase === 'evaluating') this.#catchUpAgain(now);
+    this.#pauses?.check();
     this.#report();
     this.#followers.sendToAll();
     this.#updateOwners();
@@ -293,13 +295,13 @@ export class Ownership {
   }
 
   /** The state of this replica may be outdated, because others may have taken over in the meantime. */
-  #catchUpAgain(now: MonoMs): void {
-    if (this.#evaluating.length < 2) return;
+  #catchUpAgain(): void {
+    if (this.#phase !== 'evaluating' || this.#evaluating.length < 2) return;
     this.#deps.logger.info(
       'This scheduler was paused; fetching the state of its groups from the others before it continues',
     );
     this.#phase = 'catching-up';
-    this.#catchUpUntil = now + CATCH_UP_MS;
+    this.#catchUpUntil = this.#deps.clock.mono() + CATCH_UP_MS;
     this.#announce();
     this.#peers.startOver();
   }

@@ -25,7 +25,6 @@ export class Subscriber {
   #client: Redis | undefined;
   #isOpen = false;
   #heardAt = 0;
-  #checkedAt = 0;
   #failures = 0;
   #timer: NodeJS.Timeout | undefined;
   #check: NodeJS.Timeout | undefined;
@@ -97,12 +96,8 @@ export class Subscriber {
   }
 
   #checkForSilence(): void {
-    const now = performance.now();
-    const wasPaused = now - this.#checkedAt > 2 * CHECK_MS;
-    this.#checkedAt = now;
-    if (this.#client === undefined || now - this.#heardAt < SILENT_MS) return;
-    // After a pause of this process, Redis is not to blame for the silence.
-    if (!wasPaused) this.#deps.onTrouble(`no message for ${SILENT_MS} ms, reconnecting`);
+    if (this.#client === undefined || performance.now() - this.#heardAt < SILENT_MS) return;
+    this.#deps.onTrouble(`no message for ${SILENT_MS} ms, reconnecting`);
     this.#client.disconnect();
   }
 }
