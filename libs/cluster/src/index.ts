@@ -22,7 +22,7 @@ export {
   shortened,
 } from './doctor/checks.ts';
 export { diagnose } from './doctor/diagnose.ts';
-export type { DiagnoseDeps, Diagnosis, FreshReport, Server, Servers } from './doctor/diagnose.ts';
+export type { Diagnosis, FreshReport, Server, Servers } from './doctor/diagnose.ts';
 export { counted } from './doctor/scene.ts';
 export { REPLICA_ID, reportedNames } from './doctor/names.ts';
 export type * from './probes/examination.ts';

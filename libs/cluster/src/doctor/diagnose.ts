@@ -40,7 +40,7 @@ export interface Servers {
   readonly schedulers: readonly Server<SchedulerReport>[];
 }
 
-export interface DiagnoseDeps {
+interface DiagnoseDeps {
   /** Called before each round, because the replicas behind a console service may change. */
   servers(): Promise<Servers>;
   readonly examine: Examine;
