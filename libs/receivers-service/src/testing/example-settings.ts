@@ -1,4 +1,4 @@
-import type { JsonValue } from '@tocsin/alerting';
+import type { JsonValue } from '@tocsin/settings';
 import { integrations } from '../integrations.ts';
 
 const sigv4 = { region: 'eu-central-1', access_key: 'KEY', secret_key: 'SECRET' };

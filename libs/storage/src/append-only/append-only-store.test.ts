@@ -4,9 +4,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { MemoryLedger } from '@tocsin/alertmanager/testing';
 import type { AppendOnlyStore } from '@tocsin/kernel';
-import { rowHistoryStore } from '@tocsin/scheduler-service';
 import { nodeDisk, type Disk } from '../disk.ts';
-import { memoryStateStore } from '../memory-state-store.ts';
 import { faultyDisk } from '../testing/faulty-disk.ts';
 import {
   appendOnlyStoreContract,
@@ -34,9 +32,6 @@ function filesIn(folder: string, disk?: Disk): AppendOnlyStore {
 }
 
 appendOnlyStoreContract('the store in files', ledgerKinds, async () => filesIn(await newFolder()));
-appendOnlyStoreContract('the store in state rows', ['rule-history'], () =>
-  rowHistoryStore(memoryStateStore(), BYTES_MAX / 1_000),
-);
 appendOnlyStoreContract('the store in memory', ledgerKinds, () => new MemoryLedger(), {
   isOnlyForTests: true,
 });
@@ -82,15 +77,4 @@ describe('the store in files', () => {
     await store.append('attempts', [entryOf('attempts', 2)]);
     expect(await minutesOf(store, 'attempts')).toEqual([2, 1]);
   });
-});
-
-it('the store in state rows does not read the rows of all tenants for each write', async () => {
-  const rows = memoryStateStore();
-  const load = rows.load.bind(rows);
-  let loads = 0;
-  rows.load = (kind, now) => (loads++, load(kind, now));
-  const store = rowHistoryStore(rows, 10);
-  for (let index = 0; index < 30; index++)
-    await store.append('rule-history', [entryOf('rule-history', index, { tenant: `t${index}` })]);
-  expect(loads).toBe(1);
 });

@@ -11,7 +11,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MessageChannel } from 'node:worker_threads';
-import { encodeSilence, nflogEntryFor, replicatedNflogEntry } from '@tocsin/alerting';
+import { encodeSilence, replicatedNflogEntry, encodeNflogEntry } from '@tocsin/alerting';
 import {
   clusterClient,
   gossipConfig,
@@ -217,19 +217,17 @@ function silence(id: string, comment: string): ChannelEntry {
 
 function notified(alertname: string): ChannelEntry {
   const labels = LabelSet.of([['alertname', alertname]]);
-  return replicatedNflogEntry(
-    nflogEntryFor({
-      groupKey: `{}:{alertname="${alertname}"}`,
-      receiver: { groupName: 'hook', integration: 'webhook', index: 0 },
-      now: Date.now(),
-      firing: [labels.hash],
-      resolved: [],
-      receiverData: new Map(),
-      repeatIntervalMs: 3_600_000,
-      retentionMs: 432_000_000,
-      replaces: undefined,
-    }),
-  );
+  const at = instantOf(Date.now());
+  const entry = {
+    groupKey: `{}:{alertname="${alertname}"}`,
+    receiver: { groupName: 'hook', integration: 'webhook', index: 0 },
+    at,
+    firing: [labels.hash],
+    resolved: [],
+    receiverData: new Map(),
+    expiresAt: addMs(at, 7_200_000),
+  };
+  return replicatedNflogEntry({ ...entry, bytes: encodeNflogEntry(entry) });
 }
 
 const plain: GossipTransport = {
