@@ -5,7 +5,7 @@
  * any replica sent there last. The two tables below are the whole decision. The first matching row
  * answers, and if none matches, nothing is sent.
  *
- * Without the optional facts of the question, the rows are those of Alertmanager (docs/spec/alertmanager.md 6.2). The
+ * Without the optional facts of the question, the rows are those of Alertmanager (conformance/spec/alertmanager.md 6.2). The
  * one difference is `newlyResolved`: an end counts only if no earlier notification has covered it, because a replica
  * that reconnects receives old ends again.
  *
