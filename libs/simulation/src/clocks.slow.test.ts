@@ -9,13 +9,13 @@ import { VirtualThread } from '@tocsin/cluster/testing';
 import { AlertmanagerMethods } from '@tocsin/contracts';
 import { instantOf, msOf } from '@tocsin/model';
 import { describe, expect, it } from 'vitest';
-import { timings } from './timings.ts';
 import { withoutRealWorld } from './world/real-world.ts';
 import { TestCluster } from './world/test-cluster.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
-const VALID_MS = 4 * timings.resendMs;
+const REPEAT_MS = 20_000;
+const VALID_MS = 4 * REPEAT_MS;
 
 class Sender {
   readonly cluster: TestCluster;
@@ -43,9 +43,9 @@ class Sender {
   }
 
   async repeatFor(ms: number): Promise<void> {
-    for (let passedMs = 0; passedMs < ms; passedMs += timings.resendMs) {
+    for (let passedMs = 0; passedMs < ms; passedMs += REPEAT_MS) {
       this.send();
-      await this.cluster.run(timings.resendMs);
+      await this.cluster.run(REPEAT_MS);
     }
   }
 
@@ -255,7 +255,7 @@ describe('a sender with a wrong clock', () => {
   it('causes a warning and a finding while its alerts expire between two repeats', () =>
     withClocks([0], async (sender, cluster) => {
       sender.skewMs = 10_000 - VALID_MS;
-      await sender.repeatFor(2 * timings.resendMs);
+      await sender.repeatFor(2 * REPEAT_MS);
       expect(await found(cluster)).toBe('');
       await sender.repeatFor(MINUTE);
       expect(await found(cluster)).toContain('expire 10 s before they are repeated');

@@ -119,14 +119,18 @@ export const knownAt = (story: Story, replica: Replica, subject: Subject, at: nu
  * or a partition, until the next repeat arrives.
  */
 export function sureAt(story: Story, replica: Replica, subject: Subject, at: number): number {
-  const allToldAt = (from: number): number =>
-    afterPauses(replica, Math.max(...toldAt(story, replica, subject, from)), TRAVEL_MS);
-  const until = allToldAt(at);
+  const allToldAt = (from: number): number => Math.max(...toldAt(story, replica, subject, from));
+  const until = afterPauses(replica, allToldAt(at), TRAVEL_MS);
   const pauses = replica.pauses.filter((each) => lengthOf(each) >= LONG_PAUSE_MS);
   const faults = overlapping([...pauses, ...replica.stops], { from: at - TRAVEL_MS, until });
   if (faults.length === 0) return until;
-  const lastEnd = Math.max(at, ...faults.map((each) => each.until));
-  return allToldAt(lastEnd + (subject.reports === undefined ? SCHEDULER_REPEAT_MS : 0));
+  const lastEnd = Math.max(at + subject.detectionMs, ...faults.map((each) => each.until));
+  // Peers do not pass on a repeat that tells them nothing new.
+  const repeatAt =
+    subject.reports === undefined
+      ? allToldAt(lastEnd + SCHEDULER_REPEAT_MS)
+      : subject.reports.find((report) => report.at >= lastEnd && report.to.includes(replica.name))?.at;
+  return Math.max(until, afterPauses(replica, repeatAt ?? Infinity, TRAVEL_MS));
 }
 
 /** Whether a repeat that the replica has is valid at each moment of the span. */
