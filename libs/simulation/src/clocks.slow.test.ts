@@ -9,6 +9,7 @@ import { VirtualThread } from '@tocsin/cluster/testing';
 import { AlertmanagerMethods } from '@tocsin/contracts';
 import { instantOf, msOf } from '@tocsin/model';
 import { describe, expect, it } from 'vitest';
+import { timings } from './timings.ts';
 import { withoutRealWorld } from './world/real-world.ts';
 import { TestCluster } from './world/test-cluster.ts';
 

@@ -34,12 +34,14 @@ export function troublesFrom(random: Random, lengthMs: number, instancesMax: num
       const severity = random.below(3) === 0 ? 'page' : 'note';
       let from = 15_000 + random.below(Math.floor(lengthMs / 2));
       while (from < lengthMs - 60_000) {
-        // Some problems last for longer than `repeat_interval`.
-        const until = random.below(5) === 0 ? Infinity : from + 40_000 + random.below(lengthMs / 2);
+        const until = from + 40_000 + random.below(lengthMs / 2);
         const labels = { alertname: kind, instance: `host-${index}`, kind, severity };
         const { fingerprint } = LabelSet.of(Object.entries(labels));
-        troubles.push({ kind, instance: labels.instance, severity, from, until, fingerprint });
+        const trouble: Trouble = { kind, instance: labels.instance, severity, from, until, fingerprint };
         from = until + 60_000 + random.below(lengthMs / 2);
+        // Some problems stay, so that people get reminders.
+        const stays = from >= lengthMs - 60_000 && random.fork(fingerprint).below(3) === 0;
+        troubles.push(stays ? { ...trouble, until: Infinity } : trouble);
       }
     }
   }

@@ -53,7 +53,7 @@ function everyday(random: Random, lengthMs: number = LENGTH_MS): Script {
     group,
     instance,
     sender: 'prometheus',
-    timesOut: isOneIn(random, 8),
+    timesOut: isOneIn(random.fork(`${group} ${instance}`), 8),
     episodes: isRestless
       ? spans(random, lengthMs, [60_000, 300_000, lengthMs], [4_000, 60_000, 400_000])
       : spans(random, lengthMs, [300_000, 300_000, 2 * lengthMs], [500_000]),
@@ -117,7 +117,7 @@ function everyday(random: Random, lengthMs: number = LENGTH_MS): Script {
     faults: [],
     isSenderCutOff: false,
     skewsMs: [],
-    hasHeartbeat: isOneIn(random, 2),
+    hasHeartbeat: isOneIn(random.fork('heartbeat'), 2),
     sourceOutages: [],
     senderOutages: [],
     resends: [],
