@@ -96,7 +96,7 @@ export const versionWhenOver = ({ endsAt, updatedAt }: Alert): Instant =>
 
 /**
  * Returns a firing alert with times that let its row replace that of the ended episode before it. The store would
- * refuse an alert that had expired in a socket before that end was read.
+ * refuse an older row, as that of a peer's copy or of a postponed alert can be.
  */
 export function afterEndedRow(ended: Alert, alert: Alert): Alert {
   const updatedAt = addMs(versionWhenOver(ended), 1e-6);
