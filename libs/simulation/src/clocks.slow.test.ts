@@ -126,6 +126,13 @@ describe('a replica with a wrong clock', () => {
       }),
   );
 
+  it('gets the alerts of its peers while it uses the time of the majority', () =>
+    withClocks([HOUR, 0, 0], async (_, cluster) => {
+      await cluster.answer(cluster.at(1).post('/api/v2/alerts', [{ labels: { alertname: 'DiskFull' } }]));
+      await cluster.run(5_000);
+      expect(cluster.at(0).tenant.alerts.size).toBe(1);
+    }));
+
   it('exchanges alerts again when its clock is corrected', () =>
     withClocks([HOUR, 0], async (_, cluster) => {
       cluster.at(0).skewMs = 0;

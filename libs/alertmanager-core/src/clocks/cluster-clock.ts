@@ -53,7 +53,7 @@ export class ClusterClock implements Clock {
     return this.#origin === undefined ? wall : Math.floor(this.#origin + mono);
   };
 
-  /** Whether the machine of a peer had another time than this machine at the last comparison. */
+  /** Whether a peer may use another time: its machine had one at the last comparison, and there was no majority. */
   differsFrom(peer: string): boolean {
     return this.#differing.includes(peer);
   }
@@ -71,18 +71,19 @@ export class ClusterClock implements Clock {
     const { members } = cluster.view();
     const present = new Set(members.filter(({ isAbsent }) => !isAbsent).map(({ name }) => name));
     const voters = measured.filter(({ name }) => present.has(name));
-    if (voters.length > 0) this.#vote(voters.map(({ origin }) => origin));
-    else if (this.mono() - this.#comparedAt >= REMEMBERED_MS) this.#origin = undefined;
+    const hasMajority = voters.length > 0 && this.#vote(voters.map(({ origin }) => origin));
+    if (this.mono() - this.#comparedAt >= REMEMBERED_MS) this.#origin = undefined;
     this.#log();
 
     const before = this.#differing;
     this.#differing = measured
-      .filter(({ origin }) => Math.abs(origin - this.#systemOrigin) > CLOCKS_AGREE_MS)
+      .filter(({ origin }) => !hasMajority && Math.abs(origin - this.#systemOrigin) > CLOCKS_AGREE_MS)
       .map(({ name }) => name);
     return before.join() !== this.#differing.join();
   }
 
-  #vote(peers: readonly WallMs[]): void {
+  /** Returns whether a majority agrees on a time. */
+  #vote(peers: readonly WallMs[]): boolean {
     this.#comparedAt = this.mono();
     const all = [this.#systemOrigin, ...peers].sort((a, b) => a - b);
     const hasMajority = (origin: WallMs, withinMs: number): boolean =>
@@ -91,11 +92,9 @@ export class ClusterClock implements Clock {
     // The way back is narrower, so that a clock at the limit does not make the time step to and fro.
     if (hasMajority(this.#systemOrigin, CLOCKS_AGREE_MS / (this.#origin === undefined ? 1 : 2)))
       this.#origin = undefined;
-    else if (
-      hasMajority(median, CLOCKS_AGREE_MS) &&
-      Math.abs(median - (this.#origin ?? Infinity)) > STEP_MIN_MS
-    )
-      this.#origin = median;
+    else if (!hasMajority(median, CLOCKS_AGREE_MS)) return false;
+    else if (Math.abs(median - (this.#origin ?? Infinity)) > STEP_MIN_MS) this.#origin = median;
+    return true;
   }
 
   #log(): void {

@@ -206,7 +206,10 @@ function jumps(random: Random, { lengthMs, topology }: Script): readonly Fault[]
 function withClockJumps(random: Random): Script {
   const script = withPeers(random);
   const faults = jumps(random, script);
-  return { ...script, faults: [...faults, ...(isOneIn(random, 3) ? partitions(random, script) : [])] };
+  const cuts = isOneIn(random, 3) ? partitions(random, script) : [];
+  // Without a majority, replicas whose clocks differ exchange no alerts, so each needs its own repeats.
+  const isBalanced = script.isBalanced && script.topology.alertmanagers > 2 && cuts.length === 0;
+  return { ...script, isBalanced, faults: [...faults, ...cuts] };
 }
 
 /** No sender states an end, and all replicas pause when an alert times out. */
