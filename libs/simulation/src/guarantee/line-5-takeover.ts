@@ -15,7 +15,6 @@ export function takeover(story: Story, waits: readonly Wait[]): readonly Finding
   // Lines 3 and 4 add these to the wait. A replica that was short of CPU in the last 30 seconds may be silent for longer.
   const others = [
     ...[...replicas, ...receivers].flatMap(({ pauses }) => pauses),
-    ...replicas.flatMap(({ hangs }) => hangs),
     ...story.slowAnswers,
     ...splitSpans(story),
   ];
@@ -28,6 +27,7 @@ export function takeover(story: Story, waits: readonly Wait[]): readonly Finding
     const lastDeath = Math.max(...deaths.map((each) => each?.from ?? Infinity));
     const limit = Math.max(from, lastDeath + SILENT_MS) + CLAIM_MS + REQUEST_MS;
     if (limit > wait.limit || deaths.some((each) => each === undefined || each.until <= limit)) return [];
-    return overlapping(others, { from: from - 30_000, until: limit }).length > 0 ? [] : lateness(wait, limit);
+    const hangs = replicas.slice(replica.position).flatMap((each) => each.hangs);
+    return overlapping([...others, ...hangs], { from: from - 30_000, until: limit }).length > 0 ? [] : lateness(wait, limit);
   });
 }

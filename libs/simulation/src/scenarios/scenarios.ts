@@ -254,8 +254,9 @@ const interrupted: Scenario = scenario(
 
 /** Many groups flush all the time, and turns are as far apart as by default. */
 const withLongTurns = (random: Random): Topology => ({
-  ...eitherReceivers(random),
+  ...usual(random),
   alertmanagers: 2 + random.below(2),
+  receivers: 0,
   schedulers: 1,
   instances: 12,
   groupIntervalMs: 20_000,
@@ -264,10 +265,14 @@ const withLongTurns = (random: Random): Topology => ({
 
 const takeover: Scenario = scenario(
   'takeover',
-  'all alertmanagers but the last are killed again and again',
+  'all alertmanagers but the last are killed again and again, also while their requests hang',
   (random, { alertmanagers }) => ({
-    faults: oneByOne(random, [5_000, 15_000], (at) => crash('', at, between(random, 8_000, 15_000))).flatMap(
-      ({ at, until }) => alertmanagers.slice(0, -1).map((name) => crash(name, at, until - at)),
+    faults: oneByOne(random, [10_000, 20_000], (at) => crash('', at, between(random, 8_000, 15_000))).flatMap(
+      ({ at, until }) => {
+        const hangMs = pick(random, [0, 8_000]);
+        const killed = alertmanagers.slice(0, -1);
+        return killed.flatMap((name) => [hang(name, at - hangMs, hangMs), crash(name, at, until - at)]);
+      },
     ),
     slackMs: 30_000,
   }),
