@@ -122,7 +122,9 @@ export function sureAt(story: Story, replica: Replica, subject: Subject, at: num
   const allToldAt = (from: number): number => Math.max(...toldAt(story, replica, subject, from));
   const until = afterPauses(replica, allToldAt(at), TRAVEL_MS);
   const pauses = replica.pauses.filter((each) => lengthOf(each) >= LONG_PAUSE_MS);
-  const faults = overlapping([...pauses, ...replica.stops], { from: at - TRAVEL_MS, until });
+  const isDirect = subject.reports?.find((report) => report.at >= at)?.to.includes(replica.name) ?? true;
+  const cuts = isDirect ? [] : story.cuts;
+  const faults = overlapping([...pauses, ...replica.stops, ...cuts], { from: at - TRAVEL_MS, until });
   if (faults.length === 0) return until;
   const lastEnd = Math.max(at + subject.detectionMs, ...faults.map((each) => each.until));
   // Peers do not pass on a repeat that tells them nothing new.
@@ -208,7 +210,8 @@ export function notifiedBy(
 
 /**
  * Returns when people must have got a flush after `from` that shows an alert as firing. It counts only the replicas
- * that know of the episode, and on which it does not time out meanwhile.
+ * that know of the episode, and on which it does not time out meanwhile. To correct a message of the replica
+ * `wrongOne`, they must also have heard of that message.
  */
 export const firingNotifiedBy = (
   story: Story,
@@ -216,10 +219,12 @@ export const firingNotifiedBy = (
   channel: Channel,
   episode: Span,
   from: number,
+  wrongOne = '',
 ): number =>
   Math.min(
     ...story.replicas.map((replica) => {
-      const start = Math.max(from, knownAt(story, replica, subject, episode.from));
+      const heardAt = afterCalm(from, TRAVEL_MS, cutSpans(story, replica.name, wrongOne)) - TRAVEL_MS;
+      const start = Math.max(heardAt, knownAt(story, replica, subject, episode.from));
       const until = notifiedBy(story, replica, subject, channel, start);
       return until < story.lengthMs && staysValid(story, replica, subject, { from: start, until })
         ? until
@@ -269,6 +274,16 @@ function timedOutAt(story: Story, replica: Replica, subject: Subject, { timesOut
   return afterCalm(until, TRAVEL_MS, restarts);
 }
 
+/** After a partition, the side that has missed an end may pass its copy of the alert to the other side. */
+function endSureAt(story: Story, replica: Replica, subject: Subject, at: number): number {
+  const times = story.replicas.map((peer) => {
+    const until = sureAt(story, peer, subject, at);
+    const isCutOff = overlapping(cutSpans(story, replica.name, peer.name), { from: at, until }).length > 0;
+    return peer === replica || isCutOff ? until : at;
+  });
+  return Math.max(...times);
+}
+
 export interface Possible extends Span {
   readonly episode: Episode;
   /** Whether the span ends with a timeout, and not because the sender has stated the end. */
@@ -281,7 +296,7 @@ export const possibleSpans = (story: Story, replica: Replica, subject: Subject):
     subject.episodes.map((episode, index) => {
       const next = subject.episodes[index + 1]?.from ?? Infinity;
       const statedAt =
-        episode.statedAt === Infinity ? Infinity : sureAt(story, replica, subject, episode.statedAt);
+        episode.statedAt === Infinity ? Infinity : endSureAt(story, replica, subject, episode.statedAt);
       const timeoutAt = timedOutAt(story, replica, subject, episode);
       return {
         episode,

@@ -39,7 +39,9 @@ function* missed(
       firingNotifiedBy(story, subject, channel, episode, unmuted.from),
       promptlyBy(story, subject, channel, episode, unmuted.from),
     ),
-    ...falseEnds.map(({ answeredAt }) => firingNotifiedBy(story, subject, channel, episode, answeredAt)),
+    ...falseEnds.map(({ answeredAt, by }) =>
+      firingNotifiedBy(story, subject, channel, episode, answeredAt, by),
+    ),
   ];
   for (const at of deadlines) {
     if (at >= Math.min(unmuted.until, story.lengthMs)) continue;

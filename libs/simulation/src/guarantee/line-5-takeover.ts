@@ -28,6 +28,8 @@ export function takeover(story: Story, waits: readonly Wait[]): readonly Finding
     const limit = Math.max(from, lastDeath + SILENT_MS) + CLAIM_MS + REQUEST_MS;
     if (limit > wait.limit || deaths.some((each) => each === undefined || each.until <= limit)) return [];
     const hangs = replicas.slice(replica.position).flatMap((each) => each.hangs);
-    return overlapping([...others, ...hangs], { from: from - 30_000, until: limit }).length > 0 ? [] : lateness(wait, limit);
+    return overlapping([...others, ...hangs], { from: from - 30_000, until: limit }).length > 0
+      ? []
+      : lateness(wait, limit);
   });
 }
