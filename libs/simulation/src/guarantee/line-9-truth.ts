@@ -13,6 +13,9 @@ export const truth = (story: Story): readonly Finding[] => [
   ...falseFirings(story, false),
 ];
 
+/** A repeat that comes too late, and reaches only a peer, is found when the replicas compare checksums. */
+const CHECKSUMS_MS = 10_000;
+
 const closesIncident = ({ incident, firing }: Message): boolean =>
   incident !== undefined && firing.length === 0;
 
@@ -28,7 +31,9 @@ function* falseEnds(story: Story): Iterable<Finding> {
       const replica = sender(story, by);
       const from = decidedAt(story, message);
       if (from <= sureAt(story, replica, subject, episode.from)) continue;
-      if (!staysValid(story, replica, subject, { from: from - TRAVEL_MS, until: at })) continue;
+      const isDirect = subject.reports?.findLast((report) => report.at < from)?.to.includes(by) ?? true;
+      const valid = { from: from - TRAVEL_MS - (isDirect ? 0 : CHECKSUMS_MS), until: at };
+      if (!staysValid(story, replica, subject, valid)) continue;
       const fact = `${name}, which has fired since ${episode.from} ms`;
       if (resolved.includes(name)) yield { at, what: `${channel} got "resolved" from ${by} for ${fact}` };
       // An incident only contains the episodes that it was notified of. A muted alert keeps it open only if every

@@ -73,7 +73,13 @@ export class Prometheus {
           const up = this.#reachable(sending);
           const to =
             sending.targets === 'load-balancer' && up.length > 0 ? up.splice(choose(up.length), 1) : up;
-          reports.push({ at: now, isFiring, to: to.map(({ name }) => name), isTwin: lagMs > 0 });
+          const names = to.map(({ name }) => name);
+          reports.push({ at: now, isFiring, to: names, isTwin: lagMs > 0 });
+          const what = `${series.labels['alertname']}/${series.labels['instance']}`;
+          this.#universe.trace.add(
+            '',
+            `Prometheus sends ${what} ${isFiring ? 'firing' : 'resolved'} to ${names.join(' ')}`,
+          );
           for (const replica of to) replica.whenRunning(() => void replica.post('/api/v2/alerts', [alert]));
         });
     }
