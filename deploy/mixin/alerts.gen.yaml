@@ -289,6 +289,15 @@ groups:
           summary: Rules take longer than their interval.
           description: "{{ $labels.job }} keeps skipping evaluations, so alerts come late. Its log names the groups."
           runbook_url: docs/runbooks/TocsinEvaluationsMissed.md
+      - alert: TocsinSenderSilent
+        expr: max by (namespace, job, tenant, sender) (tocsin_sender_silent_since_timestamp_seconds{job="tocsin-alertmanager"})
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A sender of alerts has stopped sending its heartbeat.
+          description: "{{ $labels.sender }} has been silent since {{ $value | humanizeTimestamp }}, so new problems may go unnoticed. Its alerts are kept firing for at most an hour."
+          runbook_url: docs/runbooks/TocsinSenderSilent.md
       - alert: TocsinFeatureFailing
         expr: sum by (namespace, job, feature) (rate(tocsin_feature_errors_total{job="tocsin-alertmanager"}[15m])) > 0
         for: 1m
@@ -300,7 +309,7 @@ groups:
           runbook_url: docs/runbooks/TocsinFeatureFailing.md
       - alert: TocsinClusterCheckFailing
         expr: |-
-          max by (namespace, job, check) (tocsin_cluster_findings{job="tocsin-alertmanager", check!~"alert-exchange|foreign-member"}) > 0
+          max by (namespace, job, check) (tocsin_cluster_findings{job="tocsin-alertmanager", check!~"heartbeat|alert-exchange|foreign-member"}) > 0
           unless on (namespace) ALERTS{job="tocsin-alertmanager", alertstate="firing",
             alertname=~"(Alertmanager|Tocsin).+", alertname!="TocsinClusterCheckFailing"}
           unless on (namespace) ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|console)", alertstate="firing",

@@ -1,7 +1,7 @@
 /** Each scenario breaks a healthy cluster and lists every alert of the mixin that may fire, until long after the repair. */
 
 /** Returns the sample of a minute. `broken` is the number of minutes that the fault has lasted so far. */
-type Samples = (isBroken: boolean, broken: number, minute: number) => number | '_';
+type Samples = (isBroken: boolean, broken: number, minute: number) => number | '_' | 'stale';
 /** A key is a metric, the replicas that have it, and its other labels: `up a0,a1` or `metric s0 name="value"`. */
 export type Series = Readonly<Record<string, Samples>>;
 
@@ -232,6 +232,13 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     },
     fires: ['TocsinFeatureFailing{feature="escalation"}'],
     firesAtOnce: ['TocsinFeatureFailing{feature="escalation"}'],
+  },
+  'a sender is silent': {
+    series: {
+      'tocsin_sender_silent_since_timestamp_seconds a0,a1 sender="http://prometheus:9090"': (isBroken) =>
+        isBroken ? 1 : 'stale',
+    },
+    fires: ['TocsinSenderSilent{sender="http://prometheus:9090"}'],
   },
   'a check that these rules do not know fails beside a notice': {
     series: { ...finding('new'), ...finding('foreign-member') },

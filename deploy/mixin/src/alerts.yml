@@ -309,6 +309,16 @@
 
 # ---- everything else
 
+- alert: TocsinSenderSilent
+  severity: warning
+  for: 5m
+  expr: |
+    max by (namespace, job, tenant, sender) (tocsin_sender_silent_since_timestamp_seconds{$alertmanagers})
+  summary: A sender of alerts has stopped sending its heartbeat.
+  description: >-
+    {{ $labels.sender }} has been silent since {{ $value | humanizeTimestamp }}, so new problems may go unnoticed.
+    Its alerts are kept firing for at most an hour.
+
 - alert: TocsinFeatureFailing
   severity: warning
   for: 1m

@@ -28,8 +28,18 @@ export interface Source {
 }
 
 /** Once this is false, only a new version of the alert can make it true again. */
-export const isInhibitingAt = ({ alert, inhibitsUntil }: Source, now: WallMs): boolean =>
+const isCurrentAt = ({ alert, inhibitsUntil }: Source, now: WallMs): boolean =>
   now < inhibitsUntil && !isResolvedAt(alert, now);
+
+/** An alert that may be inhibited. */
+export interface Target {
+  readonly labels: LabelSet;
+  /** It is kept firing for a silent sender, and must not page anybody just because its source is as old as it is. */
+  readonly isKept: boolean;
+}
+
+export const isInhibitingAt = (source: Source, { isKept }: Target, now: WallMs): boolean =>
+  isCurrentAt(source, now) && (isKept || now < (source.alert.inhibitsUntil ?? Infinity));
 
 function inhibitsUntilOf({ annotations }: Alert): WallMs {
   const text = annotations.get(INHIBITS_UNTIL_ANNOTATION);
@@ -139,12 +149,12 @@ export class SourceStore {
   }
 
   /** Returns a source that is firing at `now` and may inhibit this target. */
-  firing({ oneSided, twoSided }: Combination, target: LabelSet, now: WallMs): Source | undefined {
-    const found = firstFiring(oneSided, now);
+  firing({ oneSided, twoSided }: Combination, target: Target, now: WallMs): Source | undefined {
+    const found = firstFiring(oneSided, target, now);
     if (found !== undefined || twoSided.size === 0) return found;
     // Without this rule, two alerts that are both source and target would inhibit each other, and one would
     // inhibit itself.
-    return matchesAll(this.sourceMatchers, target) ? undefined : firstFiring(twoSided, now);
+    return matchesAll(this.sourceMatchers, target.labels) ? undefined : firstFiring(twoSided, target, now);
   }
 }
 
@@ -160,14 +170,14 @@ const contradicts = (requiring: readonly Matcher[], other: readonly Matcher[]): 
 
 // Resolved sources are removed when they are found, so that a storm of resolved alerts is searched only once.
 // An alert that fires again is observed again.
-function firstFiring(sources: Map<Fingerprint, Source>, now: WallMs): Source | undefined {
+function firstFiring(sources: Map<Fingerprint, Source>, target: Target, now: WallMs): Source | undefined {
   for (const [fingerprint, source] of sources) {
-    if (isInhibitingAt(source, now)) return source;
-    sources.delete(fingerprint);
+    if (isInhibitingAt(source, target, now)) return source;
+    if (!isCurrentAt(source, now)) sources.delete(fingerprint);
   }
   return undefined;
 }
 
 function dropResolved(sources: Map<Fingerprint, Source>, now: WallMs): void {
-  for (const [fingerprint, source] of sources) if (!isInhibitingAt(source, now)) sources.delete(fingerprint);
+  for (const [fingerprint, source] of sources) if (!isCurrentAt(source, now)) sources.delete(fingerprint);
 }

@@ -16,7 +16,14 @@ import type { WallMs } from '@tocsin/kernel';
 import type { Alert, Fingerprint, LabelSet, Matcher } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import type { InhibitRule } from './configuration.ts';
-import { areDisjoint, EqualLabels, isInhibitingAt, SourceStore, type Source } from './inhibit-sources.ts';
+import {
+  areDisjoint,
+  EqualLabels,
+  isInhibitingAt,
+  SourceStore,
+  type Source,
+  type Target,
+} from './inhibit-sources.ts';
 import { MatcherIndex } from './matcher-index.ts';
 import { matchesAll } from './route.ts';
 
@@ -39,6 +46,7 @@ export class Inhibitor {
   readonly #stores = new MatcherIndex<SourceStore>();
   readonly #targets = new MatcherIndex<TargetRules>();
   readonly #cache = new Map<Fingerprint, CachedAnswer>();
+  readonly #kept = new Set<Fingerprint>();
   /** Incremented when an alert that was not muted may now be muted. */
   #version = 0;
 
@@ -66,6 +74,10 @@ export class Inhibitor {
   }
 
   observe(alert: Alert): void {
+    const keptBefore = this.#kept.size;
+    if (alert.inhibitsUntil !== undefined) this.#kept.add(alert.labels.fingerprint);
+    else if (keptBefore > 0) this.#kept.delete(alert.labels.fingerprint);
+    if (this.#kept.size !== keptBefore) this.#version++;
     for (const store of this.#stores.candidates(alert.labels)) {
       if (!matchesAll(store.sourceMatchers, alert.labels)) continue;
       // A later end of a known source changes no answer: a source that was found to be resolved has been removed.
@@ -77,9 +89,10 @@ export class Inhibitor {
   mutes(labels: LabelSet, now: WallMs): Inhibition | undefined {
     if (this.#targets.size === 0) return undefined;
     const known = this.#cache.get(labels.fingerprint);
-    if (known !== undefined && this.#isStillValid(known, now)) return known.answer?.inhibition;
+    const target = { labels, isKept: this.#kept.size > 0 && this.#kept.has(labels.fingerprint) };
+    if (known !== undefined && this.#isStillValid(known, target, now)) return known.answer?.inhibition;
     const targets = known?.targets ?? this.#targetsOf(labels);
-    const answer = firstRule(targets, labels, now);
+    const answer = firstRule(targets, target, now);
     if (this.#cache.size >= INHIBIT_CACHE_MAX_ALERTS) this.#cache.clear();
     const cached = targets.length === 0 ? NO_TARGET : { targets, version: this.#version, at: now, answer };
     this.#cache.set(labels.fingerprint, cached);
@@ -110,10 +123,10 @@ export class Inhibitor {
     return size;
   }
 
-  #isStillValid({ targets, version, at, answer }: CachedAnswer, now: WallMs): boolean {
+  #isStillValid({ targets, version, at, answer }: CachedAnswer, target: Target, now: WallMs): boolean {
     if (targets.length === 0) return true;
     if (version !== this.#version || now < at) return false;
-    return answer === undefined || isInhibitingAt(answer.source, now);
+    return answer === undefined || isInhibitingAt(answer.source, target, now);
   }
 
   #targetsOf(labels: LabelSet): readonly TargetRules[] {
@@ -168,8 +181,8 @@ class TargetRules {
   }
 
   /** Returns the first rule with an index below `limit` that has a firing source. */
-  first(target: LabelSet, now: WallMs, limit: number): Answer | undefined {
-    const byStore = this.#equal.find(target);
+  first(target: Target, now: WallMs, limit: number): Answer | undefined {
+    const byStore = this.#equal.find(target.labels);
     if (byStore === undefined) return undefined;
     let best: Answer | undefined;
     const isFewer = byStore.size < this.#rules.size;
@@ -190,12 +203,12 @@ function answerOf({ index, name }: Rule, source: Source): Answer {
   return { source, index, inhibition: { by: source.alert.labels.fingerprint, rule: name } };
 }
 
-function firstRule(targets: readonly TargetRules[], labels: LabelSet, now: WallMs): Answer | undefined {
+function firstRule(targets: readonly TargetRules[], alert: Target, now: WallMs): Answer | undefined {
   let best: Answer | undefined;
   for (const target of targets) {
     const limit = best?.index ?? Infinity;
     if (target.firstIndex >= limit) break;
-    best = target.first(labels, now, limit) ?? best;
+    best = target.first(alert, now, limit) ?? best;
   }
   return best;
 }

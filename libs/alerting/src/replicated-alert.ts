@@ -76,15 +76,15 @@ export function joinCopies(own: ReplicatedAlert, theirs: ReplicatedAlert): Repli
   const isNewer = isNewerChange(theirs, own);
   const [newer, older] = isNewer ? [theirs, own] : [own, theirs];
   if (isEndedBySender(newer.alert) || isEndedBySender(older.alert)) return newer;
-  // Both copies fire, so they are the same occurrence, and the later end applies.
-  const { startsAt, endsAt, isTimeout } = older.alert;
+  // Both copies fire, so they are the same occurrence, and the later end applies, with its sender.
+  const { startsAt, endsAt, generatorUrl, isTimeout } = older.alert;
   const isLonger = compareInstants(endsAt, newer.alert.endsAt) > 0;
   const isEarlier = compareInstants(startsAt, newer.alert.startsAt) < 0;
   if (!isLonger && !isEarlier) return newer;
   const alert = {
     ...newer.alert,
     ...(isEarlier && { startsAt }),
-    ...(isLonger && { endsAt, isTimeout }),
+    ...(isLonger && { endsAt, generatorUrl, isTimeout }),
   };
   return { alert, changedAt: newer.changedAt };
 }

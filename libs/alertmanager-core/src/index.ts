@@ -35,6 +35,7 @@ export { commonOf, labelSetOf } from './notification/shorten.ts';
 export type { AlertmanagerParts } from './parts.ts';
 export { ANSWER_CHARS_MAX, PeerRequests } from './replication/peer-requests.ts';
 export { POSTPONED_MAX_MS } from './alerts/postponed-timeouts.ts';
+export { fateOf, isSilent, originOf } from './alerts/senders.ts';
 export type { ReplicatedLog } from './replication/replicated-log.ts';
 export {
   bytesOfRecords,

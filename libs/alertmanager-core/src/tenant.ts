@@ -13,6 +13,7 @@ import type { AlertRelabelling } from './alerts/alert-relabelling.ts';
 import { versionWhenOver } from './alerts/alert-state.ts';
 import { AlertStore } from './alerts/alert-store.ts';
 import { AlertnameLimit } from './alerts/alertname-limit.ts';
+import { Senders } from './alerts/senders.ts';
 import type { CheckedConfiguration } from './configuration/checked-configuration.ts';
 import type { Dispatcher } from './groups/dispatcher.ts';
 import { GroupSchedules } from './groups/group-schedules.ts';
@@ -75,6 +76,7 @@ export class TenantAlertmanager {
   readonly log: ReplicatedLog;
   readonly records: ReplicatedRecords;
   readonly alerts: AlertStore;
+  readonly senders: Senders;
   readonly refusedAlerts: RefusedAlerts;
   readonly destinations: Destinations;
   /** Each of these sets gets the fingerprints of the alerts that are received, also of those that are only sent again. */
@@ -111,6 +113,7 @@ export class TenantAlertmanager {
     });
     this.records = new ReplicatedRecords(parts);
     this.log.forgotten = forgottenRecords(this.records);
+    this.senders = new Senders(this.records, parts, () => this.isGateOpen);
     this.#intake = new IntakeFigures(parts);
     this.refusedAlerts = new RefusedAlerts(tenant, parts);
     this.destinations = new Destinations({ ...parts, capacity: () => deps.receivers.free });
@@ -132,6 +135,7 @@ export class TenantAlertmanager {
       stay,
       isClustered: parts.cluster.view().status !== 'disabled',
       refused: this.refusedAlerts,
+      senders: this.senders,
       relabel: deps.relabel,
       changeTime: () => deps.exchange.changeTime(),
       onChange: (alert) => deps.exchange.announce(tenant, alert),

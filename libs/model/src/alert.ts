@@ -19,6 +19,8 @@ export interface Alert {
   readonly generatorUrl: string;
   /** W3C trace context of the evaluation or request that started or ended the alert. Empty if there is none. */
   readonly traceparent: string;
+  /** Only set while the alert is kept firing for a silent sender. After this time it only inhibits other kept alerts. */
+  readonly inhibitsUntil?: WallMs;
 }
 
 /** True if the end is not after `now` (conformance/spec/alertmanager.md 3.3). */

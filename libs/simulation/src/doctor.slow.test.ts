@@ -270,6 +270,15 @@ const cases: Readonly<Record<string, Case>> = {
     expected: undefined,
     disturb: ({ alertmanagers }) => void alertmanagers[0]?.post('/api/v2/alerts', [alert]),
   },
+  'one of two Prometheus servers without a heartbeat': {
+    expected: 'heartbeat',
+    disturb: ({ alertmanagers }) =>
+      void alertmanagers[0]?.post('/api/v2/alerts', [
+        { labels: { alertname: 'Watchdog' }, generatorURL: 'http://a:9090/graph' },
+        { labels: { alertname: 'DiskFull' }, generatorURL: 'http://b:9090/graph' },
+      ]),
+    seen: /^[^:]*: no heartbeat comes from http:\/\/b:9090$/,
+  },
   'a login for the API, but unencrypted gossip': {
     expected: 'alert-exchange',
     setUps: all({ cluster: { exchangesAlerts: false } }),

@@ -42,6 +42,7 @@ import { PeerCopies } from './peer-copies.ts';
 import { isPostponed, PostponedTimeouts } from './postponed-timeouts.ts';
 import type { RefusedAlerts } from './refused-alerts.ts';
 import { RestoredAlerts } from './restored-alerts.ts';
+import type { Senders } from './senders.ts';
 import type { Stay } from '../tenants/stay.ts';
 
 /** Senders repeat a refused alert within a few minutes, and comparisons with peers find it within five. */
@@ -96,6 +97,7 @@ interface Deps extends Seams {
   readonly stay?: Stay;
   readonly isClustered?: boolean;
   readonly refused: RefusedAlerts;
+  readonly senders: Senders;
   /** Applies `alert_relabel_configs`. Returns undefined if they drop the alert. */
   readonly relabel: (alert: PostedAlert) => PostedAlert | undefined;
   /** The clock by which replicas order changes. */
@@ -125,7 +127,7 @@ export class AlertStore {
     this.timeouts = new PostponedTimeouts<HeldAlert>({
       ...deps,
       all: () => this.#held.values(),
-      isExempt: (labels) => deps.isHeartbeat(labels) || this.restored.of({ labels })?.isHeldBack === true,
+      isExempt: (labels) => this.restored.of({ labels })?.isHeldBack === true || deps.isHeartbeat(labels),
       replace: (held, alert) => this.#replaceEnd(held as Held, alert),
     });
     this.writer = new AlertWriter(deps);
@@ -317,6 +319,7 @@ export class AlertStore {
 
   /** Notes what a message says about its sender. It changes no alert. */
   #observe(sender: string, posted: Alert, sentAt: Instant | undefined, held: Held | undefined): void {
+    if (this.#deps.isHeartbeat(posted.labels)) this.#deps.senders.onHeartbeat(posted);
     if (held !== undefined && isHeldInOutage(posted)) held.copiesUntil = msOf(posted.endsAt);
     // After a pause, requests are old, which looks like a clock that is behind.
     if (this.timeouts.recoveryMs > 0) return;

@@ -9,6 +9,7 @@ import type { RefusedAlerts } from './refused-alerts.ts';
 import type { Held, HeldAlert } from './held-alert.ts';
 import type { AlertWriter } from './alert-writer.ts';
 import type { RestoredAlerts } from './restored-alerts.ts';
+import type { Senders } from './senders.ts';
 
 /** An end from a peer may be so close to the last update here that it would count as stated by the sender. */
 const asTimeout = (alert: Alert): Alert => (isEndedBySender(alert) ? { ...alert, isTimeout: true } : alert);
@@ -18,6 +19,7 @@ interface Deps extends Pick<Seams, 'clock'> {
   readonly held: ReadonlyMap<Fingerprint, Held>;
   readonly restored: RestoredAlerts;
   readonly timeouts: PostponedTimeouts<HeldAlert>;
+  readonly senders: Senders;
   readonly writer: AlertWriter;
   readonly limit: AlertnameLimit;
   readonly refused: RefusedAlerts;
@@ -49,6 +51,12 @@ export class PeerCopies {
    */
   isGuess({ isEndGuessed, alert }: HeldCopy): boolean {
     return isEndGuessed || isPostponed(alert) || this.#deps.restored.of(alert) !== undefined;
+  }
+
+  /** Whether the alert has the origin of a sender that has stopped. If a peer gets repeats, they come from another. */
+  hasStoppedSender({ alert }: HeldCopy): boolean {
+    const now = this.#deps.clock.wall();
+    return (this.#deps.senders.of(alert, now)?.timedOutAt ?? Infinity) <= now;
   }
 
   /** Returns the version for a replica that lacks the alert, or undefined if its stated end is only assumed. */

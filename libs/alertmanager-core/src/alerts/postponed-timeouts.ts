@@ -11,19 +11,24 @@
  *
  * With cells, repeats also count as late while senders may reach only another cell (`Hosting.mayMissRepeats`).
  *
+ * The alerts of a single sender are kept in the same way while that sender has an outage (`Senders`), but for up to an
+ * hour. Nobody knows whether they are still true, so they stop inhibiting others after the first 15 minutes.
+ *
  * Invariants
  *  - Ends that a sender has stated, and the timeouts of heartbeats, are never postponed.
+ *  - An alert that has timed out stays that way, whatever is learned about its sender later.
  *  - A postponed end is neither stored nor passed to other replicas; they get `statedOf(alert)`. A replica that lacks
  *    the alert also learns for how long repeats may still be late, and postpones the timeout itself.
  *  - `check` is called before each decision, because a timer that is due runs before input is read.
  *
  * Why: docs/design/time.md
  */
-import { isEndedBySender } from '@tocsin/alerting';
+import { CLOCK_TOLERANCE_MS, isEndedBySender } from '@tocsin/alerting';
 import type { MonoMs, Seams, WallMs } from '@tocsin/kernel';
 import { addMs, msOf, type Alert, type LabelSet } from '@tocsin/model';
 import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
 import { RECOVERY_MAX_MS } from './recovery.ts';
+import { OUTAGE_MAX_MS, outageSince, type Senders } from './senders.ts';
 
 export const POSTPONED_MAX_MS: number = 15 * 60_000;
 /** `check` is called at least this often. */
@@ -43,6 +48,7 @@ export const isPostponed = (alert: Alert): boolean => postponements.has(alert);
 export const postponedAt = (alert: Alert): WallMs | undefined => postponements.get(alert)?.at;
 
 interface Deps<Held> extends Seams {
+  readonly senders: Senders;
   readonly all: () => Iterable<Held>;
   /** Whether the end of the alert must stay as it is, for example because it is a heartbeat. */
   readonly isExempt: (labels: LabelSet) => boolean;
@@ -64,11 +70,15 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
   /** Since when repeats may be late; undefined while they are on time. Earlier ends are real. */
   #since: WallMs | undefined;
   #searchedAt: MonoMs = -Infinity;
+  /** The same time by the wall clock. An alert that had ended by then is over. */
+  #decidedUntil: WallMs;
+  #hasPostponed = false;
   #isLogged = false;
   readonly #confirmedEnds = new WeakSet<Alert>();
 
   constructor(deps: Deps<Held>) {
     this.#deps = deps;
+    this.#decidedUntil = deps.clock.wall();
     deps.meter.add(metrics.timeoutsPostponed, 0, {});
     // The first check follows the restore, which may take long.
     this.#noteMissedRepeats();
@@ -102,20 +112,16 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
     const sinceCheckMs = now - (this.#checkedAt ?? now);
     this.#checkedAt = now;
     this.#noteMissedRepeats();
-    if (this.lateForMs > 0) {
-      this.#since ??= clock.wall() - sinceCheckMs;
-      if (now - this.#searchedAt >= CHECK_MS) this.#search();
-    } else if (this.#since !== undefined) {
-      this.#since = undefined;
-      this.#search();
-      this.#searchedAt = -Infinity;
-      this.#isLogged = false;
-    }
+    this.#deps.senders.noteWaiting();
+    const wasLate = this.#since !== undefined;
+    this.#since = this.lateForMs > 0 ? (this.#since ?? clock.wall() - sinceCheckMs) : undefined;
+    if (this.#since === undefined) this.#isLogged = false;
+    if (now - this.#searchedAt >= CHECK_MS || wasLate !== (this.#since !== undefined)) this.#search();
   }
 
   /** Returns the version to hold of an alert that is not postponed. */
   apply(alert: Alert, now: WallMs): Alert {
-    return this.#since === undefined ? alert : this.#postpone(alert, now, this.#since);
+    return this.#versionOf(alert, now, false);
   }
 
   /** Like `apply`, for an alert from a peer that has postponed it and expects late repeats for `lateForMs`. */
@@ -123,19 +129,36 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
     const until = this.#deps.clock.mono() + Math.min(lateForMs, RECOVERY_MAX_MS);
     this.#peerBehindUntil = Math.max(this.#peerBehindUntil, until);
     this.#since ??= now;
-    return this.#postpone(alert, now, -Infinity);
+    return this.#versionOf(alert, now, true);
   }
 
-  #postpone(alert: Alert, now: WallMs, since: WallMs): Alert {
-    const end = msOf(alert.endsAt);
-    if (end > now + LOOK_AHEAD_MS || end <= since) return alert;
-    if (end <= now - POSTPONED_MAX_MS) return alert;
-    if (isEndedBySender(alert) || this.#confirmedEnds.has(alert) || this.#deps.isExempt(alert.labels))
-      return alert;
-    // It is marked as a timeout, so that anything that its sender says next takes precedence.
-    const postponed = { ...alert, endsAt: addMs(alert.endsAt, POSTPONED_MAX_MS), isTimeout: true };
-    postponements.set(postponed, { stated: alert, at: now });
-    this.#deps.meter.add(metrics.timeoutsPostponed, 1, {});
+  /**
+   * Returns `alert` itself unless its postponement begins, ends or gets another cause.
+   *
+   * @param isFiring It has not timed out yet, even if its stated end has passed.
+   */
+  #versionOf(alert: Alert, now: WallMs, isFiring: boolean): Alert {
+    const stated = statedOf(alert);
+    const end = msOf(stated.endsAt);
+    if (end > now + LOOK_AHEAD_MS) return stated;
+    const sender = isFiring || end > this.#decidedUntil ? this.#deps.senders.of(stated, now) : undefined;
+    const outage = sender === undefined ? Infinity : outageSince(sender, now);
+    const isKept = end > outage - CLOCK_TOLERANCE_MS && now < end + OUTAGE_MAX_MS;
+    const isLate =
+      this.#since !== undefined && (isFiring || end > this.#since) && now < end + POSTPONED_MAX_MS;
+    if ((!isKept && !isLate) || isEndedBySender(stated) || this.#confirmedEnds.has(stated)) return stated;
+    if (alert !== stated && isKept === (alert.inhibitsUntil !== undefined)) return alert;
+    if (this.#deps.isExempt(stated.labels)) return stated;
+    const postponed = {
+      ...stated,
+      endsAt: addMs(stated.endsAt, isKept ? OUTAGE_MAX_MS : POSTPONED_MAX_MS),
+      // It is marked as a timeout, so that anything that its sender says next takes precedence.
+      isTimeout: true,
+      ...(isKept && { inhibitsUntil: outage + POSTPONED_MAX_MS }),
+    };
+    postponements.set(postponed, { stated, at: postponedAt(alert) ?? now });
+    if (alert === stated) this.#deps.meter.add(metrics.timeoutsPostponed, 1, {});
+    this.#hasPostponed = true;
     return postponed;
   }
 
@@ -145,19 +168,24 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
   }
 
   #search(): void {
-    const { all, clock, replace } = this.#deps;
+    const { all, clock, replace, senders } = this.#deps;
     const now = clock.wall();
     this.#searchedAt = clock.mono();
+    const soon = now + LOOK_AHEAD_MS + CLOCK_TOLERANCE_MS;
+    const isNeeded =
+      this.#hasPostponed ||
+      this.#since !== undefined ||
+      senders.all(now).some((each) => outageSince(each, now) < soon);
+    this.#hasPostponed = false;
     let overdue = 0;
-    for (const held of all()) {
-      const stated = statedOf(held.alert);
-      let next = held.alert;
-      if (stated === next) next = this.apply(stated, now);
-      else if (this.#since === undefined || this.#confirmedEnds.has(stated)) next = stated;
-      else if (msOf(next.endsAt) <= now) next = stated;
-      if (next !== stated && msOf(stated.endsAt) <= now) overdue++;
+    for (const held of isNeeded ? all() : []) {
+      const next = this.#versionOf(held.alert, now, isPostponed(held.alert));
       if (next !== held.alert) replace(held, next);
+      if (!isPostponed(next)) continue;
+      this.#hasPostponed = true;
+      if (next.inhibitsUntil === undefined && msOf(statedOf(next).endsAt) <= now) overdue++;
     }
+    this.#decidedUntil = now;
     if (overdue > 0 && !this.#isLogged && this.lateForMs > 0) this.#log(overdue);
   }
 

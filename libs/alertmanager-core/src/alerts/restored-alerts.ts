@@ -86,9 +86,10 @@ export class RestoredAlerts {
     }
   }
 
-  /** Whether a restored alert is past its stored end, and nobody has reported it since the start. */
+  /** Whether a restored alert is past its stored end, and is neither reported since the start nor kept for its sender. */
   isOutdated(hash: AlertHash): boolean {
-    const restored = this.#unconfirmed.get(hash)?.restored;
+    const { held, restored } = this.#unconfirmed.get(hash) ?? {};
+    if (held?.alert.inhibitsUntil !== undefined) return false;
     return restored !== undefined && isResolvedAt(restored.alert, this.#deps.clock.wall());
   }
 }

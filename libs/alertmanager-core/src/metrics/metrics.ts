@@ -184,9 +184,15 @@ export const alertmanagerMetrics = {
   },
   timeoutsPostponed: {
     name: 'tocsin_alert_timeouts_postponed_total',
-    help: 'Why do alerts fire beyond their end? Alerts that were kept firing because this replica or a scheduler was behind and their repeat may have been late.',
+    help: 'Why do alerts fire beyond their end? Alerts that were kept firing because this replica or a scheduler was behind, or because the heartbeat of their sender was overdue.',
     type: 'counter',
     labels: [],
+  },
+  senderSilentSince: {
+    name: 'tocsin_sender_silent_since_timestamp_seconds',
+    help: 'Which sender of alerts is silent, and since when? Time of the last heartbeat, by the origin of generatorURL. The series only exists while all heartbeats of that sender have timed out, for at most an hour.',
+    type: 'gauge',
+    labels: ['tenant', 'sender'],
   },
   clusterFindings: {
     name: 'tocsin_cluster_findings',

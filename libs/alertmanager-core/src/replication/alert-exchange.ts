@@ -506,7 +506,8 @@ export class AlertExchange {
     const need = missingFrom(held?.alert, record, now);
     const isEndAssumed =
       held !== undefined && alerts.peers.isGuess(held) && !record.isOver && record.leftMs > 0;
-    return need ?? (isEndAssumed ? 'end' : undefined);
+    if (need === 'copy' || (need === undefined && !isEndAssumed)) return need;
+    return held !== undefined && alerts.peers.hasStoppedSender(held) ? 'copy' : 'end';
   }
 
   #onCopies(

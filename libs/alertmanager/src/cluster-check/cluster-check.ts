@@ -9,6 +9,7 @@ import {
   unreadableFiles,
   type AlertmanagerCore,
   type TenantAlertmanager,
+  originOf,
 } from '@tocsin/alertmanager-core';
 import type { ReplicaDetails, MemberReport } from '@tocsin/api';
 import {
@@ -41,7 +42,13 @@ import { PropagationHistory } from './propagation-history.ts';
 import { ReplicaLabels } from './replica-labels.ts';
 import { SeenSchedulers } from './seen-schedulers.ts';
 import { SignsOfLife } from '../common/signs-of-life.ts';
-import { countLetters, tenantReport, type CheckedTenant, type LetterCounts } from './tenant-reports.ts';
+import {
+  countLetters,
+  tenantReport,
+  type CheckedTenant,
+  type FoundInAlerts,
+  type LetterCounts,
+} from './tenant-reports.ts';
 
 /** What a replica knows about the processes that it talks to. */
 type Connections = Pick<ReplicaDetails, 'propagation' | 'schedulers' | 'receivers'>;
@@ -85,7 +92,7 @@ export class ClusterCheck {
   #examined: Dated<Examination> | undefined;
   #counted: Dated<ClusterReport['alerts']> | undefined;
   #unreadable: Dated<readonly string[]> | undefined;
-  #replicaLabels: ReadonlyMap<Tenant, readonly string[]> = new Map();
+  #inAlerts: ReadonlyMap<Tenant, FoundInAlerts> = new Map();
   #letters: Dated<ReadonlyMap<Tenant, LetterCounts> | string> | undefined;
   #health: ReplicaHealth | undefined;
   #database: readonly DatabaseReplica[] | undefined;
@@ -248,24 +255,28 @@ export class ClusterCheck {
     const [at, now] = [clock.mono(), clock.wall()];
     if (this.#counted !== undefined && at - this.#counted.at < maxAgeMs) return this.#counted.value;
     const digest = new AlertDigest(now);
-    const replicaLabels = new Map<Tenant, readonly string[]>();
+    const inAlerts = new Map<Tenant, FoundInAlerts>();
     let added = 0;
     let isProvisional = false;
     for (const { name, running } of this.#tenants()) {
       const pairs = new ReplicaLabels();
+      const origins = new Set<string | undefined>();
       for (const copy of running?.alerts.peers.copies() ?? []) {
         const { alert } = copy;
         const { labels, startsAt, endsAt } = alert;
         digest.add({ fingerprint: labels.fingerprint, startsAtMs: msOf(startsAt), endsAtMs: msOf(endsAt) });
         if (!isResolvedAt(alert, now)) {
           pairs.add(alert);
+          origins.add(originOf(alert));
           isProvisional ||= running?.alerts.peers.isGuess(copy) === true;
         }
         if (++added % ALERTS_AT_ONCE === 0) await nextSlice(timers, 'repair');
       }
-      replicaLabels.set(name, pairs.lines);
+      for (const { origin } of running?.senders.all(now) ?? []) origins.delete(origin);
+      const withoutHeartbeat = [...origins].filter((origin) => origin !== undefined);
+      inAlerts.set(name, { replicaLabels: pairs.lines, withoutHeartbeat });
     }
-    this.#replicaLabels = replicaLabels;
+    this.#inAlerts = inAlerts;
     this.#counted = { at, value: { ...digest.value, ...(isProvisional && { isProvisional }) } };
     return this.#counted.value;
   }
@@ -279,14 +290,16 @@ export class ClusterCheck {
       tenantReport(
         tenant,
         typeof letters === 'string' ? undefined : letters.get(tenant.name),
-        this.#replicaLabels.get(tenant.name),
+        this.#inAlerts.get(tenant.name),
       ),
     );
-    // A tenant without problems has only a name and a hash.
+    // A tenant without problems has only a name and a hash. A missing heartbeat is no problem.
     const tenants =
       all.length <= TENANTS_MAX
         ? all
-        : all.filter((each) => each.name === '' || Object.keys(each).length > 2);
+        : all.filter(
+            (each) => each.name === '' || Object.keys(each).length > (each.withoutHeartbeat ? 3 : 2),
+          );
     this.#health = {
       hasDatabase: parts.isStoreShared === true,
       ...(receivers[0]?.address !== LOOPBACK_TARGET && { receivers }),

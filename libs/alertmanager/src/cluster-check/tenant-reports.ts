@@ -22,6 +22,8 @@ export interface CheckedTenant {
 /** The number of stored letters of a tenant, by integration. */
 export type LetterCounts = Readonly<Record<'dead' | 'waiting', Map<string, number>>>;
 
+export type FoundInAlerts = Readonly<Record<'replicaLabels' | 'withoutHeartbeat', readonly string[]>>;
+
 const ERROR_CHARS_MAX = 300;
 
 const nameOf = ({
@@ -52,7 +54,7 @@ export function countLetters(rows: readonly StateRow[]): ReadonlyMap<Tenant, Let
 export function tenantReport(
   { name, running, status: { hash, lastReload } }: CheckedTenant,
   letters: LetterCounts | undefined,
-  replicaLabels: readonly string[] = [],
+  inAlerts?: FoundInAlerts,
 ): TenantReport {
   const integrations = running?.destinations.health() ?? [];
   const lists = {
@@ -74,7 +76,7 @@ export function tenantReport(
     deadLetters: [...(letters?.dead ?? [])].map(
       ([integration, count]) => `${integration} has ${counted(count, 'dead letter')}`,
     ),
-    replicaLabels,
+    ...inAlerts,
     senderClocks: running?.alerts.wrongSenders.lines ?? [],
   };
   return {

@@ -28,7 +28,7 @@ import { historyOf, isEvent, latest, ofIntegration, historyItems, type EventOf }
 import { receiverFacts } from './receiver-facts.ts';
 import { inhibitionOf, silenceFacts, silencesOf, silenceItems } from './silence-facts.ts';
 import { withNamedInhibitors, withStoredDecisions } from './stored-history.ts';
-import { isHeld, summaryOf, type IntegrationAnswer } from './summary.ts';
+import { isHeld, silentSenderOf, summaryOf, type IntegrationAnswer } from './summary.ts';
 import { instantOfRequest, targetOf } from './target.ts';
 
 interface ExplainDeps {
@@ -140,12 +140,14 @@ function alertFacts(context: ExplainContext): AlertFacts {
   const { target, isPast, history, at } = context;
   const { labels, alert } = target;
   const urgency = urgencyName(labels.get('severity') ?? '');
+  const silentSender = silentSenderOf(context);
   const head = {
     fingerprint: labels.fingerprint,
     labels: labels.toObject(),
     urgency,
     source: null,
     isHeldInOutage: isHeld(context),
+    ...(silentSender && { silentSender }),
   };
   if (alert !== undefined && !isPast) {
     return {

@@ -1,10 +1,12 @@
 /** Writes the short answer. The first sentence answers the question, the last says what happens next. */
-import { resendKey, type Silence } from '@tocsin/alerting';
+import { isEndedBySender, resendKey, type Silence } from '@tocsin/alerting';
+import { fateOf, isSilent } from '@tocsin/alertmanager-core';
 import { isHeldInOutage, iso, isResolvedAt, isSameReceiver, msOf, type ReceiverRef } from '@tocsin/model';
 import { suppressionAt } from '../common/suppression.ts';
 import { duration, list } from '../common/words.ts';
 import type { ExplainContext } from './context.ts';
 import type {
+  AlertFacts,
   Explanation,
   FeatureFacts,
   GroupFacts,
@@ -30,6 +32,7 @@ export function summaryOf(context: ExplainContext, facts: Facts): Pick<Explanati
   const answer = directAnswer(context, facts);
   const notes = [
     ...outageWords(context),
+    ...senderWords(context),
     ...dampingWords(context),
     facts.acknowledgement?.text ?? '',
     ...(facts.escalations ?? []).map(({ text }) => text),
@@ -200,6 +203,39 @@ export const isHeld = ({ target: { alert }, isPast, now }: ExplainContext): bool
 function outageWords(context: ExplainContext): readonly string[] {
   if (!isHeld(context)) return [];
   return ['The alert is held because its data source has an outage, so the problem itself may be over.'];
+}
+
+export function silentSenderOf({
+  isPast,
+  now,
+  target: { alert },
+  tenant,
+}: ExplainContext): AlertFacts['silentSender'] {
+  if (isPast || alert === undefined) return undefined;
+  const sender = tenant.senders.of(alert, now);
+  if (sender === undefined || !isSilent(sender, now) || fateOf(sender, alert, now) === undefined)
+    return undefined;
+  return { origin: sender.origin, since: iso(sender.receivedAt) };
+}
+
+function senderWords(context: ExplainContext): readonly string[] {
+  const { isPast, now, target, tenant } = context;
+  const { alert } = target;
+  if (isPast || alert === undefined) return [];
+  const sender = silentSenderOf(context);
+  const cause = sender && `its sender ${sender.origin} has been silent since ${sender.since}`;
+  if (isResolvedAt(alert, now)) {
+    // A sender may have resolved a restored alert while this replica was down.
+    const isUnknown = cause === undefined && tenant.alerts.restored.of(alert) !== undefined;
+    if (isUnknown || alert.generatorUrl === '' || isEndedBySender(alert)) return [];
+    return [
+      `The alert has expired without being resolved, because ${cause ?? 'its sender has stopped repeating it'}.`,
+    ];
+  }
+  if (cause === undefined && alert.inhibitsUntil === undefined) return [];
+  return [
+    `The alert is kept firing because ${cause ?? 'the heartbeat of its sender is late or has only just returned'}, so the problem itself may be over.`,
+  ];
 }
 
 /** Says what has become of the last end that `resolve_delay` has held back. */

@@ -132,6 +132,39 @@ describe('a view that follows the alerts', () => {
     expect(JSON.stringify(page)).not.toMatch(/secret|team-1/);
   });
 
+  it('names a silent sender only to callers who may see its heartbeat or one of its alerts', async () => {
+    const alertmanager = await started();
+    const from = (host: string, alertname: string, team: string) => ({
+      labels: { alertname, team },
+      generatorURL: `http://user:password@${host}/graph`,
+    });
+    await alertmanager.post(
+      ...[
+        from('shared', 'Watchdog', 'secret-0'),
+        from('shared', 'Full', 'secret'),
+        from('shared', 'Full', 'own'),
+      ],
+      ...[from('secret', 'Watchdog', 'secret-1'), from('quiet', 'Watchdog', 'own')],
+    );
+    await alertmanager.run(6 * MINUTE);
+    const scope = [[parseMatcher('team="own"', 'fallback').matcher]];
+    const page = await answerTo(alertmanager, { ...requestOf('problems'), scope });
+    expect(page.silentSenders).toMatchObject([
+      { origin: 'http://shared', kept: 1 },
+      { origin: 'http://quiet', kept: 0 },
+    ]);
+    expect(JSON.stringify(page)).not.toMatch(/secret|password/);
+  });
+
+  it('knows at most 1,000 senders', async () => {
+    const alertmanager = await started();
+    const heartbeats = many('Watchdog', 1_001);
+    await alertmanager.post(
+      ...heartbeats.map((each, index) => ({ generatorURL: `http://host-${index}`, ...each })),
+    );
+    expect(alertmanager.service.tenantOf('').senders.all(0)).toHaveLength(1_000);
+  });
+
   it('folds a flood of one name, so that other problems stay on the page', async () => {
     const alertmanager = await started();
     await alertmanager.post(...many('Full', 1));

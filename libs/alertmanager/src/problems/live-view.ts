@@ -96,6 +96,8 @@ export class LiveView {
     const { alerts, isGateOpen, log, running } = this.#tenant;
     const { dispatcher, inhibitor } = running;
     const silences = [...log.silences.entries()].filter((silence) => silenceState(silence, now) === 'active');
+    const stopsInhibiting = ({ inhibitsUntil = 0 }: Alert): boolean =>
+      this.at < inhibitsUntil && inhibitsUntil <= now;
     const before = this.#conditions;
     this.#conditions = [dispatcher.identity, inhibitor.version, isGateOpen, ...silences];
     return (
@@ -104,7 +106,7 @@ export class LiveView {
       before.some((each, index) => each !== this.#conditions[index]) ||
       [...this.#sources]
         .map((source) => alerts.get(source))
-        .some((alert) => alert === undefined || isResolvedAt(alert, now))
+        .some((alert) => alert === undefined || isResolvedAt(alert, now) || stopsInhibiting(alert))
     );
   }
 

@@ -21,6 +21,7 @@ import type {
   NotifiedReceiver,
   ProblemPage,
   ShownProblem,
+  SilentSender,
 } from '@tocsin/api';
 import { areMatchersInScope, type HttpRequest, type WallMs } from '@tocsin/kernel';
 import { isHeartbeat, iso, msOf, type Alert } from '@tocsin/model';
@@ -36,6 +37,7 @@ import type { LiveView } from './live-view.ts';
 import type { LiveViews } from './live-views.ts';
 import { notifiedReceivers } from './notified.ts';
 import { sources } from './sources.ts';
+import { silentSenders } from './silent-senders.ts';
 import { tilesOf } from './tiles.ts';
 
 const FACET_VALUES_MAX = 50;
@@ -62,6 +64,7 @@ export async function problemPage(
     silences: activeSilences(tenant, request, view.at),
     acks,
     isHeartbeat: ({ labels }) => isHeartbeat(labels, tenant.configuration.watchdogs),
+    silentSenders: silentSenders(tenant, request.scope, view.at),
     newestOf: (alert) => tenant.alerts.get(alert.labels.fingerprint) ?? alert,
     ofFeatures: (context) => factsOf(tenant, context),
     receiversOf(problems) {
@@ -80,6 +83,7 @@ interface Facts extends AckSource {
   readonly all: LiveView;
   readonly isStarting: boolean;
   readonly silences: number;
+  readonly silentSenders: readonly SilentSender[];
   readonly isHeartbeat: (alert: Alert) => boolean;
   readonly newestOf: (alert: Alert) => Alert;
   readonly ofFeatures: (context: ProblemContext) => ProblemFacts;
@@ -119,6 +123,7 @@ function pageOf(view: LiveView, input: Wanted, facts: Facts): ProblemPage {
       cause === undefined ? null : { key: cause.problem.key, why: cause.why, problem: rowOf(cause.problem) },
     ...(urgent && { mostUrgent: rowOf(urgent) }),
     ...lastHeartbeat(facts),
+    ...(facts.silentSenders.length > 0 && { silentSenders: facts.silentSenders }),
     started: view.tally.started(view.at, (severity) => rankOf(severity) === 0),
     facets: facets.map((label) => ({
       label,

@@ -106,6 +106,8 @@ const tenant = v.object({
     hasNoIntegrations: onlyTrue,
     /** Labels in which otherwise equal alerts differ, because they name the server that has sent the alert. */
     replicaLabels: texts,
+    /** The origins of senders that have firing alerts but no heartbeat. */
+    withoutHeartbeat: texts,
     /** Senders of alerts whose clock differs from that of the replica. */
     senderClocks: texts,
   }),

@@ -87,6 +87,12 @@ const alert = v.object({
   ),
   updatedAt: described(timeOrNull, 'When it was last received.'),
   isHeldInOutage: described(flag, 'Its data source has an outage, so the problem itself may be over.'),
+  silentSender: v.exactOptional(
+    described(
+      v.object({ origin: text, since: time }),
+      'Its sender has neither resolved nor repeated it since its heartbeats stopped, so it is kept firing or has expired.',
+    ),
+  ),
   source: described(v.nullable(text), 'Its `generatorURL`.'),
   annotations: v.exactOptional(described(labels, 'They are deleted soon after the alert has ended.')),
 });

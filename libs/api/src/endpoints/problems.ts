@@ -112,6 +112,18 @@ const tile = v.object({
 });
 export type Tile = TypeOf<typeof tile>;
 
+const silentSender = v.object({
+  origin: described(text, 'The scheme, host and port of its `generatorURL`.'),
+  since: described(time, 'When its last heartbeat arrived.'),
+  kept: described(count, 'Its alerts that are kept firing, for at most an hour.'),
+  expired: described(count, 'Its alerts that have timed out since then, without being resolved.'),
+  alerts: described(
+    v.array(v.object({ fingerprint: text, labels, state: word(['kept', 'expired']) })),
+    'At most 20 of these alerts.',
+  ),
+});
+export type SilentSender = TypeOf<typeof silentSender>;
+
 const firingByValue = v.array(v.object({ value: text, firing: count }));
 
 export const getProblems = {
@@ -120,7 +132,7 @@ export const getProblems = {
   path: 'problems',
   summary: 'What is broken, what probably caused it, and who was notified',
   description:
-    'A problem is the alerts with the same name and the same group labels. Heartbeats, such as Watchdog and alerts with the severity `none`, are neither listed nor counted.',
+    'A problem is the alerts with the same name and the same group labels. Heartbeats such as Watchdog, and alerts with the severity `none`, are neither listed nor counted.',
   parameters: v.object({
     ...alertSelection,
     ...suppressionSelection,
@@ -168,6 +180,12 @@ export const getProblems = {
       described(
         v.object({ name: text, receivedAt: time }),
         'Of the heartbeats that still fire, the one that was received last, also if the list is filtered.',
+      ),
+    ),
+    silentSenders: v.exactOptional(
+      described(
+        v.array(silentSender),
+        'Senders whose heartbeats have all timed out within the last hour, also if the list is filtered.',
       ),
     ),
     started: described(

@@ -303,6 +303,14 @@ export const checks: Readonly<Record<CheckName, Check>> = {
     fix: 'People get each of these alerts twice. Remove the label with the action labeldrop in alert_relabel_configs, either in every prometheus.yml or in --alerts.relabel-config-file of the alertmanagers. The finding disappears when the old alerts have ended.',
     detect: (scene) => ofTenants(scene, ({ replicaLabels }) => replicaLabels),
   },
+  heartbeat: {
+    severity: 'notice',
+    fix: "Give each of these senders a rule named Watchdog that always fires, with the expression vector(1), and route it to a dead man's switch or to a receiver without integrations. Without it, all alerts of a sender are resolved when that is down for a few minutes, and notified again afterwards.",
+    detect: (scene) =>
+      ofTenants(scene, ({ withoutHeartbeat }) =>
+        withoutHeartbeat?.map((origin) => `no heartbeat comes from ${origin}`),
+      ),
+  },
   'alert-exchange': {
     severity: 'notice',
     fix: 'Encrypt gossip (--cluster.secret-file), or set a password for Redis or NATS. Until then, every Prometheus must send to every replica.',

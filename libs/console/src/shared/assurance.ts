@@ -16,7 +16,8 @@ export type RuleSigns = Pick<RuleList, 'at' | 'counts' | 'health' | 'errors'>;
 
 /** An answer is undefined while it is awaited. */
 export interface Signs {
-  readonly problems: Pick<ProblemPage, 'at' | 'heartbeat' | 'isStarting'> | Error | undefined;
+  readonly problems:
+    Pick<ProblemPage, 'at' | 'heartbeat' | 'isStarting' | 'silentSenders'> | Error | undefined;
   readonly replicas: Pick<Replicas, 'isIncomplete' | 'isDatabaseUnreachable'> | Error | undefined;
   readonly rules:
     RuleSigns | (Error & { readonly missingReplicas?: readonly string[] }) | undefined | 'no schedulers';
@@ -49,7 +50,12 @@ const NOTHING_FIRES = 'Nothing is firing';
 
 export function assuranceOf(signs: Signs): Assurance {
   const { problems, replicas, rules } = signs;
-  const doubts = [...ruleDoubts(rules), ...heartbeatDoubts(problems), ...databaseDoubts(signs)];
+  const doubts = [
+    ...senderDoubts(problems),
+    ...ruleDoubts(rules),
+    ...heartbeatDoubts(problems),
+    ...databaseDoubts(signs),
+  ];
   const say = (
     tone: Assurance['quiet']['tone'],
     kind: string,
@@ -104,6 +110,26 @@ function evidenceOf({ problems, rules }: Signs): readonly string[] {
       `${page.heartbeat.name || 'A heartbeat'} was received ${formatAge(ageMs(page.heartbeat.receivedAt, page.at))} ago.`,
     evaluatedAt && `Rules were evaluated ${formatAge(ageMs(evaluatedAt, list.at))} ago.`,
   ].filter((sentence) => typeof sentence === 'string');
+}
+
+function senderDoubts(problems: Signs['problems']): readonly Doubt[] {
+  const page = known(problems);
+  return (page?.silentSenders ?? []).map(({ alerts, expired, kept, origin, since }) => {
+    const names = (state: string): string => {
+      const all = alerts.flatMap((each) => (each.state === state && each.labels['alertname']) || []);
+      return all.length === 0 ? '' : ` (${listed([...new Set(all)])})`;
+    };
+    const sentences = [
+      `Its last heartbeat arrived ${formatAge(ageMs(since, page?.at ?? since))} ago, so new problems may go unnoticed`,
+      kept > 0 && `Kept firing: ${counted(kept, 'alert')}${names('kept')}`,
+      expired > 0 && `Expired without being resolved: ${counted(expired, 'alert')}${names('expired')}`,
+    ];
+    return {
+      title: `The sender ${origin} is silent`,
+      text: sentences.filter(Boolean).join('. '),
+      place: 'Cluster',
+    };
+  });
 }
 
 function heartbeatDoubts(problems: Signs['problems']): readonly Doubt[] {

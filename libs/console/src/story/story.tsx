@@ -168,6 +168,11 @@ function StoryOf({
           The alert is held because its data source has an outage, so the problem itself may be over.
         </p>
       )}
+      {alert.silentSender && (
+        <p className="dim">
+          Its sender {alert.silentSender.origin} is silent, so nobody knows whether the problem is over.
+        </p>
+      )}
       <ReceiverCards cards={cards} at={at} />
       <AlertPanels alert={alert} at={at}>
         <Related explanation={explanation} notifications={notifications} />

@@ -256,7 +256,11 @@ function timedOutAt(story: Story, replica: Replica, subject: Subject, { timesOut
   const restarts = widened(processes.flatMap(downSpans), 0, RECOVERY_MS);
   const graceMs = story.skewMs + (story.replicas.length > 1 ? ASKING_MS : 0);
   if (subject.isHeartbeat) return afterCalm(timesOutAt, graceMs + 1, restarts);
-  const overdue = heartbeatGaps(story, ({ to }) => to.includes(replica.name))
+  // A replica may know only of the heartbeats that it has got, or of those of its peers, too.
+  const overdue = [
+    ...heartbeatGaps(story, ({ to }) => to.includes(replica.name)),
+    ...heartbeatGaps(story, () => true),
+  ]
     .filter((gap) => lengthOf(gap) > VALID_MS / 2 - TRAVEL_MS)
     .map((gap) => ({
       from: gap.from + VALID_MS / 2 - TRAVEL_MS,
