@@ -24,6 +24,7 @@ import { play, type Script } from './person/play.ts';
 import { compareWithoutRemedies } from './person/remedies.ts';
 import { startTroubles } from './troubles-story.ts';
 import { troublesFrom } from './workload.ts';
+import type { Sending } from './world/prometheus.ts';
 import { withoutRealWorld } from './world/real-world.ts';
 import type { TraceLine } from './world/trace.ts';
 import { Universe, type Topology } from './world/universe.ts';
@@ -72,6 +73,8 @@ export interface Plan {
   readonly slackMs?: number;
   /** Whether the silence is expired early, through another alertmanager than the one that created it. */
   readonly isSilenceExpired?: boolean;
+  /** In these spans, Prometheus sends nothing. */
+  readonly senderOutages?: Sending['outages'];
 }
 
 export interface RunReport {
@@ -171,7 +174,13 @@ async function runInside(scenario: Scenario, seed: number): Promise<RunReport> {
   apply(universe, plan);
   const silences = plannedSilences(random.fork('silences'), nodes, plan.isSilenceExpired === true);
   for (const silence of silences) universe.world.at(silence.at, () => post(universe, silence));
-  const storyOfRun = startTroubles(universe, topology, troubles, random.fork('prometheus'));
+  const storyOfRun = startTroubles(
+    universe,
+    topology,
+    troubles,
+    random.fork('prometheus'),
+    plan.senderOutages,
+  );
   const shown = watchProblems(universe, SIMULATED_MS);
   const quietAgain = watchTraffic(universe, SIMULATED_MS);
   universe.start();

@@ -19,6 +19,7 @@ export function startTroubles(
   { prometheus: targets, toChat }: Topology,
   troubles: readonly Trouble[],
   random: Random,
+  senderOutages: Plan['senderOutages'] = [],
 ): (plan: Plan, silences: readonly PlannedSilence[]) => Story {
   const byName = new Map<string, Series>();
   for (const each of troubles.map(seriesOf)) {
@@ -31,7 +32,13 @@ export function startTroubles(
     vanishingFrom(random),
     ...(targets === undefined ? [] : [CAUSE, SYMPTOM, ...problems]),
   ];
-  universe.prometheus.start({ series: pushed, targets: targets ?? 'all', hasTwin: targets !== undefined });
+  universe.prometheus.start({
+    series: pushed,
+    targets: targets ?? 'all',
+    // The twin has no heartbeat, so its alerts would time out in an outage.
+    hasTwin: targets !== undefined && senderOutages.length === 0,
+    outages: senderOutages,
+  });
   return ({ faults, skewMs = new Map() }, silences) => {
     const { groupIntervalMs, hasStormDigest, peerTimeoutMs, processes, sink } = universe;
     const timers = { ...timings, groupIntervalMs, peerTimeoutMs };

@@ -570,6 +570,24 @@ const balancedAndCrashed: Scenario = scenario(
   pushedBy('load-balancer'),
 );
 
+const silentSender: Scenario = scenario(
+  'silent-sender',
+  'Prometheus is down for longer than its alerts are valid, and a replica may be killed meanwhile',
+  (random, { alertmanagers }) => {
+    const from = between(random, FIRST_MS, 130_000);
+    const killed = crash(
+      pick(random, alertmanagers),
+      from + random.below(280_000),
+      between(random, 500, 30_000),
+    );
+    return {
+      faults: random.below(2) === 0 ? [] : [killed],
+      senderOutages: [{ from, until: from + between(random, 245_000, 310_000) }],
+    };
+  },
+  (random) => pushedBy(pick(random, ['all', 'load-balancer'] as const))(random),
+);
+
 const unknownReplica: Scenario = scenario(
   'unknown-replica',
   'another replica starts with the shared database, and the senders find it minutes later',
@@ -669,6 +687,7 @@ export const scenarios: readonly AnyScenario[] = [
   ...starvation,
   balanced,
   balancedAndCrashed,
+  silentSender,
   unknownReplica,
   rolled,
   anything,
