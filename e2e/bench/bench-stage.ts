@@ -122,13 +122,16 @@ export async function cpuOf(server: Server, run: () => Promise<void>): Promise<n
 /** The time in this log line is exact, whereas polling would add up to 50 ms. */
 const LISTENING = /^(?:time|ts)=(\S+) .*msg="Listening on"/m;
 
-export async function startServers(stage: Stage, config: string): Promise<readonly Server[]> {
+export async function startServers(
+  stage: Stage,
+  config: string | ((name: 'real' | 'tocsin') => string),
+): Promise<readonly Server[]> {
   const servers: Server[] = [];
   for (const name of ['real', 'tocsin'] as const) {
     const port = await freePort();
     const url = `http://${HOST}:${port}`;
     const args = [
-      `--config.file=${config}`,
+      `--config.file=${typeof config === 'string' ? config : config(name)}`,
       `--storage.path=${stage.dir}/${name}-${port}`,
       `--web.listen-address=${HOST}:${port}`,
       '--cluster.listen-address=',

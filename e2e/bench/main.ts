@@ -18,6 +18,8 @@
  *     rules     measures the evaluation of rules beside Prometheus and vmalert
  *               [--scenario NAME] [--only SIDE] [--scale SHARE]
  *     sizing    measures whole installations, and prints the table of docs/operations/sizing.md
+ *     silent-sender
+ *               kills Prometheus for 6 minutes, and counts false messages of both; it takes about 20 minutes
  *     overload  shows whether people are notified by replicas that are short of CPU or memory
  *               [ROW…]                pauses, small-log, large-log, storm, installation, kube-prometheus or restart
  *               [--only tocsin|real]  runs one of the programs
@@ -48,6 +50,7 @@ import { benchRest } from './rest.ts';
 import { benchRules } from './rules/rules.ts';
 import { chosen, onStage, printHead, printRow, ratioOf, shown } from './run.ts';
 import { benchSilences } from './silences.ts';
+import { benchSilentSender } from './silent-sender.ts';
 import { benchSingle } from './single.ts';
 import { benchSizing } from './sizing.ts';
 import { benchStandby } from './standby.ts';
@@ -82,6 +85,7 @@ const OTHERS: Readonly<Record<string, (args: string[]) => Promise<void>>> = {
   rules: benchRules,
   sizing: benchSizing,
   overload: benchOverload,
+  'silent-sender': benchSilentSender,
 };
 
 async function compare(args: string[]): Promise<void> {

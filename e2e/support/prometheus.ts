@@ -4,6 +4,8 @@ import { HOST, freePort, programs, type Running, type Stage } from './processes.
 interface PrometheusProcess {
   readonly url: string;
   readonly process: Running;
+  /** Starts it again, with the same address and data. */
+  readonly startAgain: () => Promise<Running>;
 }
 
 export async function startPrometheus(
@@ -20,6 +22,8 @@ export async function startPrometheus(
     readonly isReceiver?: boolean;
     /** Needed for a second Prometheus in the same test. */
     readonly name?: string;
+    /** Of scrapes and evaluations. The default here is `1s`, and that of Prometheus `1m`. */
+    readonly interval?: string;
   },
 ): Promise<PrometheusProcess> {
   const port = await freePort();
@@ -35,8 +39,8 @@ export async function startPrometheus(
   const config = stage.file(
     `${name}.yml`,
     `global:
-  scrape_interval: 1s
-  evaluation_interval: 1s
+  scrape_interval: ${options.interval ?? '1s'}
+  evaluation_interval: ${options.interval ?? '1s'}
 rule_files: [${rules}]
 scrape_configs:
 ${jobs.join('\n')}
@@ -46,17 +50,20 @@ alerting:
     path_prefix: '${stage.routePrefix}'
 `,
   );
-  const process = await stage.run(
-    name,
-    programs.prometheus,
-    [
-      `--config.file=${config}`,
-      `--storage.tsdb.path=${stage.dir}/${name}`,
-      `--web.listen-address=${HOST}:${port}`,
-      ...(options.isReceiver === true ? ['--web.enable-remote-write-receiver'] : []),
-    ],
-    () =>
-      fetch(`${url}/-/ready`).then((answer) => (answer.ok ? answer : Promise.reject(new Error('not ready')))),
-  );
-  return { url, process };
+  const start = (): Promise<Running> =>
+    stage.run(
+      name,
+      programs.prometheus,
+      [
+        `--config.file=${config}`,
+        `--storage.tsdb.path=${stage.dir}/${name}`,
+        `--web.listen-address=${HOST}:${port}`,
+        ...(options.isReceiver === true ? ['--web.enable-remote-write-receiver'] : []),
+      ],
+      () =>
+        fetch(`${url}/-/ready`).then((answer) =>
+          answer.ok ? answer : Promise.reject(new Error('not ready')),
+        ),
+    );
+  return { url, process: await start(), startAgain: start };
 }
