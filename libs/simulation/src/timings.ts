@@ -13,7 +13,7 @@ export const timings = {
   settleTimeoutMs: 20_000,
 } as const;
 
-/** With this peer timeout, a notification waits at most this long for the digest of a storm (ADR 175). */
+/** With this peer timeout, a notification waits at most this long for the digest of a storm. */
 export const STORM_WAIT_MS: number = 2 * timings.peerTimeoutMs;
 
 export const seconds = (ms: number): string => `${ms / 1000}s`;

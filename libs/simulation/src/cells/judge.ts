@@ -28,7 +28,7 @@ const LAST_SECOND_MS = 1_500;
 const SLACK_MS = 15_000;
 /** A cell learns within this time that it has lost a tenant, and the new owner starts it. */
 const HANDOVER_MS = 3_000;
-/** After a pause, a replica may wait this long before it fetches a new alert from its peer (ADR 115). */
+/** After a pause, a replica may wait this long before it fetches a new alert from its peer. */
 const CATCH_UP_MS = 60_000;
 
 interface Finding {
@@ -109,7 +109,7 @@ const knownAt = (view: View, acceptedAt: readonly number[]): number =>
 function endKnownAt(view: View, { firingAt, name, resolvedAt, until }: Problem): number {
   const firstAt = knownAt(view, resolvedAt);
   const repeatedAt = firingAt.findLast((at) => whyUnknown(view, at) === undefined) ?? -Infinity;
-  // A replica that has restarted and missed a repeat cannot tell an end from a repeat by a wrong clock (ADR 119).
+  // A replica that has restarted and missed a repeat cannot tell an end from a repeat by a wrong clock.
   const isInDoubt =
     until - repeatedAt > REPEAT_MS_MAX &&
     view.failures.some(
@@ -119,7 +119,7 @@ function endKnownAt(view: View, { firingAt, name, resolvedAt, until }: Problem):
         each.until <= firstAt &&
         !view.changes.some(({ at }) => each.from < at && at < firstAt),
     );
-  // The other replica has called the alert firing just after its end, and the log counts more than the row (ADR 33).
+  // The other replica has called the alert firing just after its end, and the log counts more than the row.
   const isOvertaken = view.messages.some(
     ({ at, firing }) => until < at && at < firstAt + LAST_SECOND_MS && firing.includes(name),
   );
@@ -271,7 +271,7 @@ function* falseListings(view: View): Iterable<Finding> {
       const isCatchingUp = view.failures.some(
         (each) => each.kind === 'down' && each.until <= acceptedAt && at < each.until + CATCH_UP_MS,
       );
-      // Until the next repeat, a replica lacks what its peer has accepted just before it stopped (ADR 70).
+      // Until the next repeat, a replica lacks what its peer has accepted just before it stopped.
       const isLeftBehind =
         at < (firingAt[1] ?? Infinity) + LAST_SECOND_MS &&
         view.stops.some((stop) => acceptedAt <= stop.at && stop.at < acceptedAt + LAST_SECOND_MS);

@@ -64,7 +64,7 @@ export interface Evidence {
 
 export type Checker = (evidence: Evidence) => readonly Violation[] | Promise<readonly Violation[]>;
 
-/** An end during a silence is not sent, so the sink cannot see that a new episode began within [since, at] (ADR 117). */
+/** An end during a silence is not sent, so the sink cannot see that a new episode began within [since, at]. */
 export const hasFiredAgainUnseen = (
   { silences, troubles }: Evidence,
   alert: string,

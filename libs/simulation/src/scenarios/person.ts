@@ -150,7 +150,7 @@ function withFailingSource(random: Random): Script {
   const usual = everyday(random, 26 * MINUTE_MS);
   const kind = pick(random, ['refuses', 'refuses', 'hangs', 'empty'] as const);
   const from = kind !== 'empty' && isOneIn(random, 5) ? 0 : between(random, 2 * MINUTE_MS, 5 * MINUTE_MS);
-  // Series that stay away for 15 minutes count as removed on purpose (ADR 50).
+  // Series that stay away for 15 minutes count as removed on purpose.
   const isLong = kind !== 'empty' && !isOneIn(random, 3);
   const until =
     from + (isLong ? between(random, 18, 30) * MINUTE_MS : between(random, 10_000, 10 * MINUTE_MS));
@@ -195,7 +195,7 @@ function withPartitions(random: Random): Script {
   return { ...script, faults: partitions(random, script), isSenderCutOff: isOneIn(random, 3) };
 }
 
-/** One clock is wrong at a time, because a majority of wrong clocks misleads the others (ADR 119). */
+/** One clock is wrong at a time, because a majority of wrong clocks misleads the others. */
 function jumps(random: Random, { lengthMs, topology }: Script): readonly Fault[] {
   return spans(random, lengthMs, [20_000, 300_000, lengthMs], [60_000, 400_000]).map(({ from, until }) => {
     const byMs = pick(random, [1, -1]) * pick(random, [0.5, 2, 6, 300]) * MINUTE_MS;
