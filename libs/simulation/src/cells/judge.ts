@@ -40,6 +40,8 @@ interface Finding {
 /** The history of one tenant. */
 interface View extends History {
   readonly endAt: number;
+  /** This also has the failures of cells that did not own the tenant then. */
+  readonly allFailures: readonly Failure[];
 }
 
 export function judgeCells(
@@ -53,6 +55,7 @@ export function judgeCells(
       all.filter((each) => each.tenant === tenant);
     const view: View = {
       endAt,
+      allFailures: history.failures,
       problems: own(history.problems),
       messages: own(history.messages),
       listings: own(history.listings),
@@ -268,14 +271,22 @@ function* falseListings(view: View): Iterable<Finding> {
         yield { at, what: `${name} is listed, although it has ended at ${until} ms`, excuse: undefined };
       const acceptedAt = knownAt(view, firingAt);
       if (isListed || at <= acceptedAt + LAST_SECOND_MS || until <= answeredAt) continue;
-      const isCatchingUp = view.failures.some(
-        (each) => each.kind === 'down' && each.until <= acceptedAt && at < each.until + CATCH_UP_MS,
+      const owner = view.changes.findLast((each) => each.at <= at)?.cell;
+      const isCatchingUp = view.allFailures.some(
+        (each) =>
+          each.kind === 'down' &&
+          each.cell === owner &&
+          each.until <= acceptedAt &&
+          at < each.until + CATCH_UP_MS,
       );
       // Until the next repeat, a replica lacks what its peer has accepted just before it stopped.
       const isLeftBehind =
         at < (firingAt[1] ?? Infinity) + LAST_SECOND_MS &&
         view.stops.some((stop) => acceptedAt <= stop.at && stop.at < acceptedAt + LAST_SECOND_MS);
-      const excuse = isCatchingUp || isLeftBehind ? 'only the other replica had it' : undefined;
+      // If the last repeat is lost, the stored end may have passed. Only an alert that was notified is then kept.
+      const repeatedAt = firingAt.findLast((each) => each < at);
+      const whyExpired = problem.silencedAt === undefined ? undefined : whyUnknown(view, repeatedAt);
+      const excuse = isCatchingUp || isLeftBehind ? 'only the other replica had it' : whyExpired;
       yield { at, what: `${name} is not listed, although it fires`, excuse };
     }
 }

@@ -15,7 +15,8 @@ import {
 } from './history.ts';
 
 const RESOLVED_REPEATED_FOR_MS = 15 * 60_000;
-const HOUR_MS = 3_600_000;
+/** A cell refuses a silence that has ended by its clock, which may be two hours ahead. */
+const SILENCE_MS = 4 * 3_600_000;
 
 /** No reminder is due within a run, so a message without news is a duplicate. */
 export const configurationOf = (tenant: string): string => `
@@ -117,7 +118,7 @@ export class TenantLife {
     const silence = {
       matchers: [{ name: 'alertname', value: group, isRegex: false }],
       startsAt: this.#time(world.now),
-      endsAt: this.#time(world.now + HOUR_MS),
+      endsAt: this.#time(world.now + SILENCE_MS),
       createdBy: 'nina',
       comment: 'planned',
     };
