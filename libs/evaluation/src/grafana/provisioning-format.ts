@@ -6,7 +6,7 @@ import { messageOf } from '@tocsin/kernel';
 import {
   expandVariables,
   Field,
-  DocumentErrors,
+  type DocumentErrors,
   type DocEntry,
   type DocNode,
   type JsonValue,
