@@ -38,7 +38,7 @@ interface Parts {
 
 type Sent = Pick<Subject, 'episodes' | 'reports' | 'detectionMs' | 'blind'>;
 
-export const stated = ({ from, until }: Span): Episode => ({
+const stated = ({ from, until }: Span): Episode => ({
   from,
   until,
   statedAt: until,

@@ -288,7 +288,7 @@ function endSureAt(story: Story, replica: Replica, subject: Subject, at: number)
   return Math.max(...times);
 }
 
-export interface Possible extends Span {
+interface Possible extends Span {
   readonly episode: Episode;
   /** Whether the span ends with a timeout, and not because the sender has stated the end. */
   readonly isTimeout: boolean;

@@ -30,5 +30,3 @@ export const overlapping = <T extends Span>(spans: readonly T[], span: Span): re
   spans.filter((each) => overlaps(each, span));
 
 export const lengthOf = ({ from, until }: Span): number => until - from;
-
-export const moment = (at: number): Span => ({ from: at, until: at });

@@ -70,7 +70,7 @@ export interface Channel {
 }
 
 /** The process is down, and starts again at `until`. */
-export interface Stop extends Span {
+interface Stop extends Span {
   readonly isKilled: boolean;
   readonly losesDisk: boolean;
 }

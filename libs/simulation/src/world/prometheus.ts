@@ -8,8 +8,8 @@
 import { VALID_MS } from '../guarantee/expectations.ts';
 import { contains } from '../guarantee/spans.ts';
 import type { Report, Span } from '../guarantee/story.ts';
-import type { AlertmanagerProcess } from './alertmanager-process.ts';
-import type { Universe } from './universe.ts';
+import type { Process } from './process.ts';
+import type { Surroundings } from './surroundings.ts';
 
 /**
  * With `load-balancer`, each request reaches a random replica. With `discovery`, it reaches all replicas, but
@@ -40,6 +40,15 @@ export interface Sending {
   readonly outages?: readonly Span[];
   /** In these spans, it cannot reach the `nodes`. */
   readonly cuts?: readonly (Span & { readonly nodes: readonly string[] })[];
+}
+
+interface Target extends Pick<Process, 'name' | 'state' | 'incarnation'> {
+  whenRunning(read: () => void): void;
+  post(path: string, body: unknown): Promise<unknown>;
+}
+
+interface Universe extends Surroundings {
+  readonly alertmanagers: readonly Target[];
 }
 
 export class Prometheus {
@@ -114,7 +123,7 @@ export class Prometheus {
     }
   }
 
-  #reachable({ cuts = [], targets }: Sending): AlertmanagerProcess[] {
+  #reachable({ cuts = [], targets }: Sending): Target[] {
     const { alertmanagers, world } = this.#universe;
     const cutOff = cuts.filter((each) => contains(each, world.now)).flatMap(({ nodes }) => nodes);
     return alertmanagers.filter(({ incarnation, name, state }) => {
