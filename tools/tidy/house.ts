@@ -91,7 +91,7 @@ export interface Finding {
 export const rootDir: string = join(dirname(fileURLToPath(import.meta.url)), '../..');
 
 const textFiles =
-  /\.(?:ts|tsx|mjs|js|jsonl?|md|ya?ml|proto|sh|ini|conf|txt|html|css|tf|tmpl|toml)$|(?:^|\/)(?:\.[a-z.]+|run|LICENSE|Dockerfile)$/;
+  /\.(?:ts|tsx|mjs|js|jsonl?|md|ya?ml|proto|pml|sh|ini|conf|txt|html|css|tf|tmpl|toml)$|(?:^|\/)(?:\.[a-z.]+|run|LICENSE|Dockerfile)$/;
 /** Pictures are listed without their content, so that links to them can be checked. */
 const isPicture = (path: string): boolean => /^docs\/.*\.png$/.test(path);
 /** Recorded data and lists of versions: not ours to style. */
