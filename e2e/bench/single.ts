@@ -14,7 +14,7 @@ import {
 } from './bench-stage.ts';
 
 const WARM_UP = 4_000;
-const HELD = 100_000;
+const KEPT = 100_000;
 /** One after the other, and many: CPU time is read in steps of 10 ms. */
 const REQUESTS = 1_000;
 
@@ -33,10 +33,10 @@ export async function benchSingle(stage: Stage, row: RowOf): Promise<void> {
       const ms = (1_000 * (cpuSeconds(server.process.pid) - before)) / REQUESTS;
       row(`POST of one alert, ${what}`, 'ms of CPU', false).values.set(server.name, ms);
     };
-    await post(server.url, bodies(HELD, WARM_UP, 1), 1);
-    await post(server.url, bodies(0, HELD, 1_000));
-    const next = HELD + WARM_UP;
-    await measure(`new, right after ${HELD} others`, next);
+    await post(server.url, bodies(KEPT, WARM_UP, 1), 1);
+    await post(server.url, bodies(0, KEPT, 1_000));
+    const next = KEPT + WARM_UP;
+    await measure(`new, right after ${KEPT} others`, next);
     await measure('the next ones', next + REQUESTS);
     await untilIdle(server);
     await measure('new, later', next + 2 * REQUESTS);

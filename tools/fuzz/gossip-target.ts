@@ -24,7 +24,7 @@ import {
 } from '@tocsin/cluster/testing';
 import { AppError, type ByteStream, type HostPort } from '@tocsin/kernel';
 import { Maker, wellFormed } from './maker.ts';
-import { GROWTH_BYTES_MAX, heldBytes } from './memory.ts';
+import { GROWTH_BYTES_MAX, usedBytes } from './memory.ts';
 import { Finding, fuzz, type FuzzTarget, type Outcome, type Tally } from './target.ts';
 import { entryBytes, silenceBytes } from './wire-target.ts';
 
@@ -154,9 +154,9 @@ export async function fuzzGossip(seed: string, runs: number): Promise<Tally> {
     );
   // What is made once, by the fuzzer as well, does not count.
   await run(`${seed}/first`, Math.min(2_000, runs / 2));
-  const before = heldBytes();
+  const before = usedBytes();
   const tally = await run(seed, runs);
-  const growth = heldBytes() - before;
+  const growth = usedBytes() - before;
   const findings =
     growth < GROWTH_BYTES_MAX
       ? []
@@ -276,7 +276,7 @@ function envelopeBody(maker: Maker): EnvelopeBody {
     {
       type: 'claims',
       questions: [{ key: wellFormed(maker.text()), id: maker.random.below(50) }],
-      answers: [{ id: maker.random.below(50), isHeld: maker.chance(2) }],
+      answers: [{ id: maker.random.below(50), isLeased: maker.chance(2) }],
     },
     { type: 'stalled' },
     { type: 'entries', batches: maker.times(3, () => ({ channel: 'nfl', blob: blob(maker, 'nfl') })) },

@@ -8,7 +8,7 @@ const collect = runInNewContext('gc') as () => void;
 /** What 100,000 hostile packets and streams may leave behind. */
 export const GROWTH_BYTES_MAX = 50_000_000;
 
-export function heldBytes(): number {
+export function usedBytes(): number {
   collect();
   const { heapUsed, external } = process.memoryUsage();
   return heapUsed + external;

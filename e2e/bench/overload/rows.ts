@@ -327,7 +327,7 @@ const restart: Row = {
     const [plan] = await planCluster([program]);
     if (plan === undefined) throw new Error('no replica was planned');
     const first = await startReplica(stage, plan, [], config);
-    const held = (): Promise<number> => metricOf(first.url, 'alertmanager_alerts');
+    const kept = (): Promise<number> => metricOf(first.url, 'alertmanager_alerts');
     await sendAlerts(stage, [first], { alerts, perRequest: 500, everyMs: 0, startMs: Date.now() });
     await untilIdle(first);
     const running = peakOf(stage, [first]);
@@ -350,7 +350,7 @@ const restart: Row = {
     // The peak is read first, because counting the alerts takes memory, too.
     const restarted = peakOf(stage, [second]);
     return [
-      { what: 'alerts lost', value: alerts.length - (await held()), max: 0 },
+      { what: 'alerts lost', value: alerts.length - (await kept()), max: 0 },
       seconds('first answer after', (answers[0] ?? Infinity) - startMs),
       { ...seconds('longest block', Math.max(...gaps, ...blocks)), max: 0.5 },
       { ...running, what: 'peak memory before' },

@@ -24,8 +24,8 @@ export class EndedSilences {
   }
 
   get(id: string): Silence | undefined {
-    const held = this.#byId.get(id);
-    return held === undefined ? undefined : decodeSilence(held.bytes);
+    const kept = this.#byId.get(id);
+    return kept === undefined ? undefined : decodeSilence(kept.bytes);
   }
 
   *entries(): Generator<Silence> {

@@ -189,12 +189,12 @@ export class Nflog {
   }
 
   #replace(groupKey: string, before: NflogEntry | undefined, after: NflogEntry | undefined): void {
-    const held = this.#byGroup.get(groupKey) ?? [];
-    const others = held.filter((entry) => entry !== before);
+    const kept = this.#byGroup.get(groupKey) ?? [];
+    const others = kept.filter((entry) => entry !== before);
     const entries = after === undefined ? others : others.length === 0 ? [after] : others.concat(after);
     if (entries.length === 0) this.#byGroup.delete(groupKey);
     else this.#byGroup.set(groupKey, entries);
-    this.#size += entries.length - held.length;
+    this.#size += entries.length - kept.length;
     this.#encodedBytes += (after?.bytes.length ?? 0) - (before?.bytes.length ?? 0);
   }
 }

@@ -81,7 +81,7 @@ describe('copies of one alert', () => {
   it('become equal, in whatever order pushes and copies arrive', () => {
     fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 40 }), (steps) => {
-        const held: (ReplicatedAlert | undefined)[] = Array.from({ length: REPLICAS }, () => undefined);
+        const kept: (ReplicatedAlert | undefined)[] = Array.from({ length: REPLICAS }, () => undefined);
         const underWay: {
           readonly to: number;
           readonly copy: ReplicatedAlert;
@@ -89,22 +89,22 @@ describe('copies of one alert', () => {
         }[] = [];
         steps.forEach((each, index) => {
           const now = START + index * 1_000;
-          if (each.kind === 'push') held[each.at] = pushed(held[each.at], each, now);
+          if (each.kind === 'push') kept[each.at] = pushed(kept[each.at], each, now);
           else {
-            const copy = held[each.from];
+            const copy = kept[each.from];
             for (let time = 0; copy !== undefined && time < each.times; time++)
               underWay.push({ to: each.to, copy, arrivesAt: index + each.afterSteps + time });
           }
           for (const { to, copy, arrivesAt } of underWay)
-            if (arrivesAt === index) held[to] = joined(held[to], copy);
+            if (arrivesAt === index) kept[to] = joined(kept[to], copy);
         });
         const now = START + steps.length * 1_000 + 5_000;
         let exchanged = 0;
         for (let isDone = false; !isDone;) {
           isDone = true;
           for (let to = 0; to < REPLICAS; to++) {
-            for (const theirs of held) {
-              const own = held[to];
+            for (const theirs of kept) {
+              const own = kept[to];
               if (theirs === undefined) continue;
               const need = missingFrom(own?.alert, recordOf(theirs.alert, now), now);
               const next =
@@ -114,13 +114,13 @@ describe('copies of one alert', () => {
                     ? joined(own, theirs)
                     : own;
               if (next === own) continue;
-              held[to] = next;
+              kept[to] = next;
               isDone = false;
               expect(++exchanged).toBeLessThan(20);
             }
           }
         }
-        const seen = held.map((each) => each && shown(each.alert, now)).filter((each) => each !== 'over');
+        const seen = kept.map((each) => each && shown(each.alert, now)).filter((each) => each !== 'over');
         expect(new Set(seen.map((each) => each ?? 'over')).size).toBeLessThanOrEqual(1);
       }),
       { numRuns: 2_000 },

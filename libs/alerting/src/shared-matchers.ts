@@ -49,11 +49,11 @@ export class SharedMatchers {
 
   /** Each call needs one call of `release`, whatever the result is. */
   acquire(matcherSets: readonly MatcherSet[]): CompiledSets {
-    const held: SilenceMatcher[] = [];
+    const acquired: SilenceMatcher[] = [];
     try {
       return sharePatternBudget(() => {
         const sets = matcherSets.flatMap((set) => {
-          const compiled = this.#acquireSet(set, held);
+          const compiled = this.#acquireSet(set, acquired);
           return compiled === undefined ? [] : [compiled];
         });
         const cost = sets.flat().reduce((sum, { regex }) => sum + (regex?.compileCost ?? 0), 0);
@@ -61,7 +61,7 @@ export class SharedMatchers {
       });
     } catch (thrown) {
       if (!isLimit(thrown)) throw thrown;
-      for (const matcher of held) this.#release(matcher);
+      for (const matcher of acquired) this.#release(matcher);
       return withoutSets(thrown.message);
     }
   }
@@ -76,10 +76,10 @@ export class SharedMatchers {
     if (shared !== undefined && --shared.users === 0) this.#byText.delete(key);
   }
 
-  #acquireSet(set: MatcherSet, held: SilenceMatcher[]): CompiledSet | undefined {
+  #acquireSet(set: MatcherSet, acquired: SilenceMatcher[]): CompiledSet | undefined {
     const compiled = set.map((matcher) => {
       const found = this.#acquire(matcher);
-      if (found !== undefined) held.push(matcher);
+      if (found !== undefined) acquired.push(matcher);
       return found;
     });
     return compiled.every((matcher) => matcher !== undefined) ? compiled.sort(cheapFirst) : undefined;

@@ -18,7 +18,7 @@ const NEW_ID = '00000000-0000-4000-8000-0000000000ff';
 const active = silenceOf({ startsAt: at(-60), endsAt: at(60), updatedAt: at(-60) });
 const pending = silenceOf({ id: 'pending', startsAt: at(10), endsAt: at(60), updatedAt: at(-60) });
 const expired = silenceOf({ id: 'expired', startsAt: at(-60), endsAt: at(-1), updatedAt: at(-60) });
-const held = new Map([active, pending, expired].map((silence) => [silence.id, silence]));
+const kept = new Map([active, pending, expired].map((silence) => [silence.id, silence]));
 
 const requestOf = (over: Partial<SilenceRequest> = {}): SilenceRequest => ({
   matcherSets: active.matcherSets,
@@ -30,7 +30,7 @@ const requestOf = (over: Partial<SilenceRequest> = {}): SilenceRequest => ({
   ...over,
 });
 const set = (request: SilenceRequest, over: Partial<SilenceSettings> = {}): SilenceChange =>
-  setSilence(held, request, NOON, () => NEW_ID, { ...settings, ...over });
+  setSilence(kept, request, NOON, () => NEW_ID, { ...settings, ...over });
 const errorOf = (request: SilenceRequest, over: Partial<SilenceSettings> = {}): string => {
   try {
     set(request, over);
@@ -212,7 +212,7 @@ describe('setSilence with an invalid request', () => {
     const other = requestOf({ id: active.id, matcherSets: [[{ name: 'a', type: '=', value: 'b' }]] });
     expect(errorOf(other, { maxSilences: 3 })).toMatch(/^limit: /);
     expect(errorOf(other, { maxSilenceSizeBytes: 10 })).toMatch(/^limit: silence exceeded maximum size: /);
-    expect(held.get(active.id)).toBe(active);
+    expect(kept.get(active.id)).toBe(active);
   });
   it('enforces the limits, including expired silences, but always allows updates of known ones', () => {
     expect(errorOf(requestOf(), { maxSilences: 3 })).toBe(

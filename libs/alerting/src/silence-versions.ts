@@ -25,9 +25,9 @@ import { silenceState, type Silence } from './silence.ts';
 export const RELEASE_MS = 3_600_000;
 
 /** Returns `held` itself when `incoming` changes nothing, for example because both are equally new. */
-export function newestVersion(held: Silence, incoming: Silence, now: WallMs): Silence {
-  const isNewer = compareInstants(incoming.updatedAt, held.updatedAt) > 0;
-  const [older, newer] = isNewer ? [held, incoming] : [incoming, held];
+export function newestVersion(kept: Silence, incoming: Silence, now: WallMs): Silence {
+  const isNewer = compareInstants(incoming.updatedAt, kept.updatedAt) > 0;
+  const [older, newer] = isNewer ? [kept, incoming] : [incoming, kept];
   if (compareInstants(older.expiresAt, newer.expiresAt) <= 0) return newer;
   return isRelease(older, newer, now) ? newer : rewritten(newer, older.expiresAt);
 }

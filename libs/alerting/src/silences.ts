@@ -205,11 +205,11 @@ export class Silences {
     for (const incoming of silences) {
       if (compareInstants(incoming.expiresAt, instant) < 0) continue;
       const stored = this.#byId.get(incoming.id);
-      const held = stored?.silence ?? this.#ended.get(incoming.id);
-      const silence = held === undefined ? incoming : newestVersion(held, incoming, now);
-      if (silence === held) continue;
+      const known = stored?.silence ?? this.#ended.get(incoming.id);
+      const silence = known === undefined ? incoming : newestVersion(known, incoming, now);
+      if (silence === known) continue;
       const isListed = this.#isListed(silence, now);
-      if (held === undefined && (isListed ? this.#byId : this.#ended).size >= SILENCES_MAX) {
+      if (known === undefined && (isListed ? this.#byId : this.#ended).size >= SILENCES_MAX) {
         this.#refused++;
         continue;
       }
@@ -247,7 +247,7 @@ export class Silences {
     const matching = this.#matching(labels, fingerprint);
     if (matching.length === 0) return NONE;
     const active = matching.filter(
-      (each) => this.#isHeld(each) && silenceState(each.silence, now) === 'active',
+      (each) => this.#isCurrent(each) && silenceState(each.silence, now) === 'active',
     );
     return active.map(({ silence }) => silence.id).sort(compareUtf8);
   }
@@ -289,7 +289,7 @@ export class Silences {
     return compareInstants(expiresAt, instantOf(now)) > 0 && endsAt.seconds * 1000 + this.#retentionMs > now;
   }
 
-  #isHeld(stored: Stored): boolean {
+  #isCurrent(stored: Stored): boolean {
     return this.#byId.get(stored.silence.id) === stored;
   }
 
@@ -407,7 +407,7 @@ export class Silences {
     const since = cached?.version ?? 0;
     const before = cached?.matching ?? [];
     // A silence with new matchers is a new `Stored`. The old one no longer counts.
-    const matching = before.filter((each) => this.#isHeld(each));
+    const matching = before.filter((each) => this.#isCurrent(each));
     const fresh = this.#newerThan(since, labels);
     this.#workLeft = Math.min(SAVED_WORK, this.#workLeft + WORK_PER_ALERT);
     for (const stored of fresh) {
@@ -423,7 +423,7 @@ export class Silences {
 
   #isMatch(stored: Stored, labels: LabelSet): boolean {
     // An earlier iteration may have removed it as too expensive.
-    if (!this.#isHeld(stored)) return false;
+    if (!this.#isCurrent(stored)) return false;
     const before = matchingWork();
     const isMatch = anySetMatches(stored.compiled.sets, labels);
     const work = matchingWork() - before;
@@ -445,7 +445,7 @@ export class Silences {
     this.#drop(worst);
     this.#store(
       worst.silence,
-      withoutSets('its regular expressions need too much work for the alerts held here; use simpler ones'),
+      withoutSets('its regular expressions need too much work for the alerts in memory; use simpler ones'),
     );
     this.#charge(worst.silence, 1);
   }

@@ -150,7 +150,7 @@ interface Flush {
 }
 
 /** The reason why a repeat is not sent before `until`. */
-export type Hold = NonNullable<DecisionOf<'deduplicated'>['heldBy']>;
+export type Hold = NonNullable<DecisionOf<'deduplicated'>['acknowledgedBy']>;
 
 /** The fields of a request that only features set. */
 type RequestExtras = Pick<NotifyRequest, 'ackUrl' | 'wantsMessage'>;

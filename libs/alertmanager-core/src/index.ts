@@ -1,5 +1,5 @@
 export type { AlertStore, PostedAlert } from './alerts/alert-store.ts';
-export { AlertTexts, heldText, type KnownText } from './alerts/alert-texts.ts';
+export { AlertTexts, keptText, type KnownText } from './alerts/alert-texts.ts';
 export { startCore, type AlertmanagerCore } from './alertmanager.ts';
 export { checkApiLimits } from './configuration/api-limits.ts';
 export type { CancelSignal } from './cancel.ts';

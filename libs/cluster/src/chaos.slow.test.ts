@@ -100,10 +100,10 @@ describe('a cluster whose replicas are paused, killed, restarted and disconnecte
         expect(cluster.barrier()).toBeUndefined();
         expect(isMainDead).toBe(false);
       }
-      const held = at.replicas.map(({ received }, index) =>
+      const kept = at.replicas.map(({ received }, index) =>
         [...new Set([...received.map(({ entry }) => entry.key), ...(at.own[index] ?? [])])].toSorted(),
       );
-      for (const keys of held) expect(keys).toEqual(held[0]);
+      for (const keys of kept) expect(keys).toEqual(kept[0]);
     },
   );
 });

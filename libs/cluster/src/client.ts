@@ -138,7 +138,7 @@ class ClusterClient implements ClusterPort {
 
   sendAlerts(peer: string, message: AlertMessage): void {
     if (this.#phase !== 'running') return;
-    const isRepeated = message.body.type === 'held' && message.body.answerTo === 0;
+    const isRepeated = message.body.type === 'kept' && message.body.answerTo === 0;
     this.#deps.port.post({ type: 'alerts', peer, message: encodeAlertMessage(message), isRepeated });
   }
 
@@ -278,7 +278,7 @@ class ClusterClient implements ClusterPort {
       case 'claim':
         return this.leases.onClaim(message.peer, message.seq, message.id, message.key);
       case 'claim-answer':
-        return this.leases.onClaimAnswer(message.peer, message.seq, message.id, message.isHeld);
+        return this.leases.onClaimAnswer(message.peer, message.seq, message.id, message.isLeased);
       case 'alerts':
         return this.#onAlerts(message.peer, message.message);
       case 'facts':

@@ -19,8 +19,8 @@ function seen(conditions: string, flapping: Flapping, before: Instances = new Ma
     const now = NOON + minute * MINUTE;
     const active = condition === 'x' ? [{ labels, annotations: LabelSet.empty, value: 1 }] : [];
     const timing = { forMs: 0, keepFiringForMs: 0, intervalMs: MINUTE, resendDelayMs: MINUTE, limit: 0 };
-    const heldMs = (fingerprint: string): number => flapping.heldMs(fingerprint, now);
-    const evaluation = evaluateRule(instances, active, { ...timing, heldMs }, now);
+    const dampedMs = (fingerprint: string): number => flapping.dampedMs(fingerprint, now);
+    const evaluation = evaluateRule(instances, active, { ...timing, dampedMs }, now);
     for (const { after, before: known, fingerprint } of evaluation.changes) {
       const firedAt = known?.state.kind === 'firing' ? known.state.firedAt : undefined;
       flapping.record(fingerprint, firedAt, after?.state.kind === 'firing', now);
@@ -44,7 +44,7 @@ describe('a flapping alert', () => {
     expect(shown.lastIndexOf('F')).toBe(178 + 10);
   });
 
-  it('is not held if it ended only once, or fired again after a calm hour', () => {
+  it('is not damped if it ended only once, or fired again after a calm hour', () => {
     const shown = seen(`xxx${'.'.repeat(80)}xxx${'.'.repeat(80)}xxx...`, new Flapping(10 * MINUTE));
     expect(shown).toBe(`FFF${'.'.repeat(80)}FFF${'.'.repeat(80)}FFF...`);
   });
@@ -59,10 +59,10 @@ describe('a flapping alert', () => {
     expect(flapping.highestScore(NOON + 120 * MINUTE)).toBe(0);
   });
 
-  it('is still held after a restart', () => {
+  it('is still damped after a restart', () => {
     const before = new Flapping(10 * MINUTE);
     const at = { activeAt: NOON, firedAt: NOON };
-    const held = {
+    const damped = {
       labels,
       annotations: LabelSet.empty,
       value: 1,
@@ -72,6 +72,6 @@ describe('a flapping alert', () => {
       traceparent: '',
     };
     before.restore(labels.fingerprint, NOON);
-    expect(seen('.....x......', before, new Map([[labels.fingerprint, held]]))).toBe('FFFFFFFFFFFF');
+    expect(seen('.....x......', before, new Map([[labels.fingerprint, damped]]))).toBe('FFFFFFFFFFFF');
   });
 });

@@ -69,7 +69,7 @@ export class Flapping {
   }
 
   /** How long a flapping alert keeps firing after its condition is gone. 0 if it does not flap. */
-  heldMs(fingerprint: Fingerprint, now: WallMs): number {
+  dampedMs(fingerprint: Fingerprint, now: WallMs): number {
     return this.#holdDownMs > 0 && this.score(fingerprint, now) >= FLAPPING_SCORE ? this.#holdDownMs : 0;
   }
 

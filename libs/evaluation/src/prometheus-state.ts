@@ -56,7 +56,7 @@ export interface RuleTiming {
   readonly forMs: number;
   readonly keepFiringForMs: number;
   /** Replaces `keepFiringForMs` for a flapping alert if it is longer. */
-  readonly heldMs?: (fingerprint: Fingerprint) => number;
+  readonly dampedMs?: (fingerprint: Fingerprint) => number;
   readonly intervalMs: number;
   /** A firing alert is sent again after more than this time. */
   readonly resendDelayMs: number;
@@ -132,8 +132,8 @@ export function evaluateRule(
     alert: ActiveAlert | undefined,
   ): void => {
     const isKept = keptWith !== undefined && alert === undefined && known?.state.kind !== 'resolved';
-    const heldMs = alert === undefined ? (timing.heldMs?.(fingerprint) ?? 0) : 0;
-    const keepFiringForMs = Math.max(timing.keepFiringForMs, heldMs);
+    const dampedMs = alert === undefined ? (timing.dampedMs?.(fingerprint) ?? 0) : 0;
+    const keepFiringForMs = Math.max(timing.keepFiringForMs, dampedMs);
     const state = isKept
       ? known?.state
       : stepInstance(known?.state, alert !== undefined, { forMs: timing.forMs, keepFiringForMs }, now);

@@ -9,7 +9,7 @@ const RENEW_BEFORE_MS = 300_000;
  * configuration use the same credentials. Only templates in settings could change that.
  */
 export class CredentialCache {
-  #held: { readonly key: string; readonly value: unknown; readonly until: MonoMs } | undefined;
+  #cached: { readonly key: string; readonly value: unknown; readonly until: MonoMs } | undefined;
 
   /** `key` identifies the account. `ask` fetches new credentials and returns their lifetime. */
   async get<T>(
@@ -17,15 +17,15 @@ export class CredentialCache {
     clock: Clock,
     ask: () => Promise<{ readonly value: T; readonly lifetimeMs: number }>,
   ): Promise<T> {
-    const held = this.#held;
-    if (held?.key === key && held.until > clock.mono()) return held.value as T;
+    const cached = this.#cached;
+    if (cached?.key === key && cached.until > clock.mono()) return cached.value as T;
     const { value, lifetimeMs } = await ask();
-    this.#held = { key, value, until: clock.mono() + lifetimeMs - RENEW_BEFORE_MS };
+    this.#cached = { key, value, until: clock.mono() + lifetimeMs - RENEW_BEFORE_MS };
     return value;
   }
 
   /** Call this when the service rejects the credentials. */
   clear(): void {
-    this.#held = undefined;
+    this.#cached = undefined;
   }
 }

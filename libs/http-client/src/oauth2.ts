@@ -34,8 +34,8 @@ export async function oauth2Token(
   cache: TokenCache,
   context: HttpContext,
 ): Promise<Token> {
-  const held = cache.token;
-  if (held !== undefined && held.until - RENEW_BEFORE_MS > context.clock.mono()) return held;
+  const cached = cache.token;
+  if (cached !== undefined && cached.until - RENEW_BEFORE_MS > context.clock.mono()) return cached;
   const secret = await readSecretSource(config.clientSecret, context);
   let answer = await requestToken(config, secret, cache.isSecretInForm === true, context);
   if (!isSuccess(answer.status) && cache.isSecretInForm !== true) {

@@ -20,17 +20,17 @@ interface QuotaWish {
   /** What all authors hold now. */
   readonly used: number;
   /** The part of `used` that this author holds. */
-  readonly held: number;
+  readonly owned: number;
   /** The default is 1. */
   readonly wanted?: number;
 }
 
 /** Throws AppError `limit` if the author would hold more than its share. The caller checks `max` itself. */
-export function requireShareOfQuota({ held, max, used, wanted = 1, what }: QuotaWish): void {
-  const share = Math.ceil(Math.max(0, max - used + held) / 2);
-  if (held + wanted <= share) return;
+export function requireShareOfQuota({ owned, max, used, wanted = 1, what }: QuotaWish): void {
+  const share = Math.ceil(Math.max(0, max - used + owned) / 2);
+  if (owned + wanted <= share) return;
   throw new AppError(
     'limit',
-    `expected at most ${share} ${what} of one author, found ${held + wanted}; each author may use half of what the others leave of ${max}. Remove some of yours, or ask an administrator`,
+    `expected at most ${share} ${what} of one author, found ${owned + wanted}; each author may use half of what the others leave of ${max}. Remove some of yours, or ask an administrator`,
   );
 }

@@ -49,14 +49,14 @@ export class Shares {
     return this.#used;
   }
 
-  heldBy(caller: string): number {
+  usedBy(caller: string): number {
     return this.#holders.get(caller)?.amount ?? 0;
   }
 
   /** Tells whether `amount` is unused, or another caller would still hold more than this one. */
   isEntitled(caller: string, amount: number): boolean {
     const isUnused = this.#used + amount <= this.capacity;
-    return isUnused || (this.#largest()?.amount ?? 0) > this.heldBy(caller) + amount;
+    return isUnused || (this.#largest()?.amount ?? 0) > this.usedBy(caller) + amount;
   }
 
   /** Returns undefined if there is no capacity for this caller. Other claims may be asked to give way first. */
@@ -82,7 +82,7 @@ export class Shares {
 
   #freeCapacity(asking: Entry, amount: number): boolean {
     while (this.#used + amount > this.capacity) {
-      const wanted = this.heldBy(asking.caller) + amount;
+      const wanted = this.usedBy(asking.caller) + amount;
       const largest = this.#largest();
       const most = largest?.amount ?? 0;
       const holder = most >= wanted ? largest : this.#holders.get(asking.caller);

@@ -164,7 +164,7 @@ export type Decision =
       readonly receiver: ReceiverRef;
       readonly reason: string;
       /** A repeat was due, but this acknowledgement held it back. */
-      readonly heldBy?: { readonly id: string; readonly createdBy: string; readonly until: WallMs };
+      readonly acknowledgedBy?: { readonly id: string; readonly createdBy: string; readonly until: WallMs };
       /** The log entry on which the decision was based, if there is one. */
       readonly entry?: {
         readonly at: WallMs;

@@ -50,16 +50,16 @@ describe('a label set that is kept for long', () => {
     fc.assert(
       fc.property(anyPairs, (pairs) => {
         const plain = LabelSet.of(pairs);
-        for (const held of [
+        for (const kept of [
           LabelSet.of(pairs).share(),
           LabelSet.of(pairs).compact(),
           LabelSet.of(pairs).compact().share(),
         ]) {
-          expect(held.pairs).toEqual(plain.pairs);
-          expect(held.json).toBe(plain.json);
-          expect([held.fingerprint, held.hash]).toEqual([plain.fingerprint, plain.hash]);
-          expect([held.equals(plain), plain.equals(held)]).toEqual([true, true]);
-          for (const [name] of pairs) expect(held.get(name)).toBe(plain.get(name));
+          expect(kept.pairs).toEqual(plain.pairs);
+          expect(kept.json).toBe(plain.json);
+          expect([kept.fingerprint, kept.hash]).toEqual([plain.fingerprint, plain.hash]);
+          expect([kept.equals(plain), plain.equals(kept)]).toEqual([true, true]);
+          for (const [name] of pairs) expect(kept.get(name)).toBe(plain.get(name));
         }
       }),
     );

@@ -135,15 +135,15 @@ class EngineRegex {
 class Memory {
   /** Incremented whenever the cache is cleared. */
   epoch = 0;
-  #held = 0;
+  #kept = 0;
 
   // False if the cache was just cleared, because the result of the caller belongs to the previous epoch.
   admit(): boolean {
-    if (this.#held < MAX_REMEMBERED_VALUES) {
-      this.#held++;
+    if (this.#kept < MAX_REMEMBERED_VALUES) {
+      this.#kept++;
       return true;
     }
-    this.#held = 0;
+    this.#kept = 0;
     this.epoch++;
     return false;
   }
@@ -151,23 +151,23 @@ class Memory {
 
 class EnginePool {
   /** Recently added or used engines are at the end. */
-  readonly #held = new Set<EngineRegex>();
+  readonly #kept = new Set<EngineRegex>();
   #weight = 0;
 
   admit(regex: EngineRegex): void {
-    this.#held.add(regex);
+    this.#kept.add(regex);
     this.#weight += regex.weight;
-    while (this.#weight > MAX_ENGINE_INSTRUCTIONS && this.#held.size > 1) this.#dropOne(regex);
+    while (this.#weight > MAX_ENGINE_INSTRUCTIONS && this.#kept.size > 1) this.#dropOne(regex);
   }
 
   // Removes the first engine that was not used since the last check. Each check clears a mark, so the loop ends.
   #dropOne(fresh: EngineRegex): void {
-    for (const each of this.#held) {
+    for (const each of this.#kept) {
       if (each === fresh) continue;
-      this.#held.delete(each);
+      this.#kept.delete(each);
       if (each.isUsed) {
         each.isUsed = false;
-        this.#held.add(each);
+        this.#kept.add(each);
         continue;
       }
       this.#weight -= each.weight;

@@ -22,15 +22,15 @@ interface ConfigurationsDeps extends ReadDeps {
 export class Configurations {
   readonly #deps: ConfigurationsDeps;
   /** Ordered by last use, oldest first. */
-  readonly #held = new Map<string, Integration>();
+  readonly #cached = new Map<string, Integration>();
 
   constructor(deps: ConfigurationsDeps) {
     this.#deps = deps;
   }
 
   get(hash: string): Integration | undefined {
-    const found = this.#held.get(hash);
-    if (found !== undefined) setNewest(this.#held, hash, found, CONFIGURATIONS_MAX);
+    const found = this.#cached.get(hash);
+    if (found !== undefined) setNewest(this.#cached, hash, found, CONFIGURATIONS_MAX);
     return found;
   }
 
@@ -43,7 +43,7 @@ export class Configurations {
         `configuration_hash ${JSON.stringify(hash)} is not the SHA-256 of integration, a line feed and settings_json, ${real}`,
       );
     }
-    setNewest(this.#held, hash, parsed, CONFIGURATIONS_MAX);
+    setNewest(this.#cached, hash, parsed, CONFIGURATIONS_MAX);
   }
 
   /** Parses a configuration without caching it. Throws like `add`. */

@@ -38,7 +38,7 @@ const configure = (link: RpcLink, settingsJson: string, configurationHash: strin
   );
 
 /** Delays the answer until the test releases it. */
-function held(http: FakeHttp): { release: (status: number) => void } {
+function delayed(http: FakeHttp): { release: (status: number) => void } {
   const waiting: ((answer: { status: number }) => void)[] = [];
   http.answer = () => new Promise((settle) => waiting.push(settle));
   return { release: (status) => waiting.splice(0).forEach((settle) => settle({ status })) };
@@ -115,7 +115,7 @@ describe('Notify', () => {
 
   it('sends only once for simultaneous requests with the same ID', async () => {
     const { http, notify } = await start();
-    const { release } = held(http);
+    const { release } = delayed(http);
     const both = [notify({ attempt: 1 }), notify({ attempt: 2 })];
     await turn();
     release(503);
@@ -331,7 +331,7 @@ describe('NotifyStream', () => {
 
   it('accepts 256 simultaneous requests and rejects further ones with retry', async () => {
     const world = await start();
-    const { release } = held(world.http);
+    const { release } = delayed(world.http);
     const { stream, answers } = open(world);
     for (let count = 0; count <= NOTIFY_WINDOW; count++) stream.send(numbered(count));
     await turns();
@@ -351,7 +351,7 @@ describe('NotifyStream', () => {
 
   it('ends the stream after the last answer when the caller ends it', async () => {
     const world = await start();
-    const { release } = held(world.http);
+    const { release } = delayed(world.http);
     const { stream, answers, ended } = open(world);
     stream.send(numbered(1));
     stream.end();
@@ -364,7 +364,7 @@ describe('NotifyStream', () => {
 
   it('finishes requests in progress when the service stops, rejects new ones, and ends the stream', async () => {
     const world = await start();
-    const { release } = held(world.http);
+    const { release } = delayed(world.http);
     const { stream, answers, ended } = open(world);
     stream.send(numbered(1));
     await turns();

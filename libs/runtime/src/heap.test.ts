@@ -27,8 +27,8 @@ it('lets the young generation grow with the alerts, and not with garbage or the 
     import { getHeapSpaceStatistics } from 'node:v8';
     import { Worker } from 'node:worker_threads';
     import { limitYoungGeneration, startWithYoungGeneration } from './heap.ts';
-    let heldBytes = 0;
-    limitYoungGeneration({ processBytes: 2 ** 34, heapBytes: 2 ** 32 }, () => heldBytes);
+    let usedBytes = 0;
+    limitYoungGeneration({ processBytes: 2 ** 34, heapBytes: 2 ** 32 }, () => usedBytes);
     async function youngMibAfterLoad() {
       const recent = [];
       for (let count = 0; count < 20_000; count++) {
@@ -44,7 +44,7 @@ it('lets the young generation grow with the alerts, and not with garbage or the 
     globalThis.inFlight = new Array(10_000_000).fill(0);
     gc();
     const small = await youngMibAfterLoad();
-    heldBytes = 80_000_000;
+    usedBytes = 80_000_000;
     const large = await youngMibAfterLoad();
     const code = "require('worker_threads').parentPort.postMessage(require('v8').getHeapSpaceStatistics())";
     const thread = startWithYoungGeneration(16, () => new Worker(code, { eval: true, execArgv: [] }));

@@ -56,11 +56,11 @@ export function fitIntoMemory(): Memory {
 let isYoungLimited = false;
 
 /**
- * Lets the young generation grow only with the alerts, whose estimated size `heldBytes` returns. Otherwise any steady
+ * Lets the young generation grow only with the alerts, whose estimated size `usedBytes` returns. Otherwise any steady
  * load doubles it until it has 128 MiB on Node.js 24, however little the process holds. Its limit cannot be changed after
  * the start, but its growth can be turned off and on. That also applies to worker threads.
  */
-export function limitYoungGeneration({ processBytes }: Memory, heldBytes: () => number): void {
+export function limitYoungGeneration({ processBytes }: Memory, usedBytes: () => number): void {
   if (processBytes <= SMALL_BYTES || SEMI_SPACE.test(givenFlags())) return;
   isYoungLimited = true;
   new PerformanceObserver(() => {
@@ -68,7 +68,7 @@ export function limitYoungGeneration({ processBytes }: Memory, heldBytes: () => 
     if (young === undefined) return;
     // The young generation has two halves, and V8 reports the capacity of one.
     const youngBytes = 2 * (young.space_used_size + young.space_available_size);
-    const mayDouble = 2 * youngBytes <= Math.max(YOUNG_BYTES_MIN, heldBytes() * YOUNG_SHARE);
+    const mayDouble = 2 * youngBytes <= Math.max(YOUNG_BYTES_MIN, usedBytes() * YOUNG_SHARE);
     // The flag is set every time, because Node.js 20 resets it when a thread starts.
     setFlagsFromString(`--semi-space-growth-factor=${mayDouble ? 2 : 1}`);
   }).observe({ entryTypes: ['gc'] });

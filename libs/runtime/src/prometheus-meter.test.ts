@@ -79,12 +79,12 @@ describe('prometheusMeter', () => {
 
   it('removes a gauge, so that another one can take its place', async () => {
     const meter = prometheusMeter({ hasProcessMetrics: false, seriesMax: 1 });
-    const held = { name: 'held', help: 'Held.', type: 'gauge', labels: ['group'] } as const;
-    meter.set(held, 1, { group: 'a' });
-    meter.remove(held, { group: 'a' });
-    meter.remove(held, { group: 'never' });
-    meter.set(held, 2, { group: 'b' });
-    expect(await linesOf(meter, 'held')).toEqual(['held{group="b"} 2']);
+    const kept = { name: 'kept', help: 'Kept.', type: 'gauge', labels: ['group'] } as const;
+    meter.set(kept, 1, { group: 'a' });
+    meter.remove(kept, { group: 'a' });
+    meter.remove(kept, { group: 'never' });
+    meter.set(kept, 2, { group: 'b' });
+    expect(await linesOf(meter, 'kept')).toEqual(['kept{group="b"} 2']);
   });
 
   it('includes process metrics by default', async () => {

@@ -276,12 +276,12 @@ describe('delivery', () => {
     const on = bench();
     const alertmanager = on.world.alertmanager('am');
     const { openStream } = alertmanager.link;
-    const held: (() => void)[] = [];
+    const delayed: (() => void)[] = [];
     alertmanager.link.openStream = (method, handlers) =>
       openStream(method, {
         ...handlers,
         onMessage: (ack) => {
-          if ((ack as { readonly number: number }).number === 1) held.push(() => handlers.onMessage(ack));
+          if ((ack as { readonly number: number }).number === 1) delayed.push(() => handlers.onMessage(ack));
           else handlers.onMessage(ack);
         },
       });
@@ -292,7 +292,7 @@ describe('delivery', () => {
     alertmanager.cut();
     await on.world.time.pass(1_000);
     expect(sent(on, 0)).toEqual(['x v1', 'y v1', 'x v2', 'y v1']);
-    expect(held.length).toBeGreaterThan(0);
+    expect(delayed.length).toBeGreaterThan(0);
   });
 
   it('retries at once when it is stopped', async () => {

@@ -23,7 +23,7 @@ export class Delivery {
   readonly #currentAlerts: () => readonly OutgoingAlert[];
   readonly #deps: SenderDeps;
   readonly #senders = new Map<string, AlertmanagerSender>();
-  readonly #held = new Map<Fingerprint, OutgoingAlert>();
+  readonly #delayed = new Map<Fingerprint, OutgoingAlert>();
   readonly #cancel: Cancel;
   /** The alertmanagers of all cells at the last change. */
   #known: ReadonlySet<string> = new Set();
@@ -100,7 +100,7 @@ export class Delivery {
 
   push(alerts: readonly OutgoingAlert[]): void {
     const relabelled = this.#relabelled(alerts);
-    if (this.#held.size > 0) for (const { key } of relabelled) this.#held.delete(key);
+    if (this.#delayed.size > 0) for (const { key } of relabelled) this.#delayed.delete(key);
     for (const sender of this.#senders.values()) sender.push(relabelled);
   }
 
@@ -109,18 +109,18 @@ export class Delivery {
    * before replaces them.
    */
   hold(alerts: readonly OutgoingAlert[]): void {
-    for (const alert of alerts) this.#held.set(alert.key, alert);
+    for (const alert of alerts) this.#delayed.set(alert.key, alert);
   }
 
   release(): void {
-    const held = [...this.#held.values()];
-    this.#held.clear();
-    for (const sender of this.#senders.values()) sender.push(held);
+    const delayed = [...this.#delayed.values()];
+    this.#delayed.clear();
+    for (const sender of this.#senders.values()) sender.push(delayed);
   }
 
   /** Resolved alerts that at least one alertmanager has not acknowledged yet. */
   waitingResolves(): ReadonlyMap<Fingerprint, OutgoingAlert> {
-    return new Map([...this.#held, ...this.#queuedResolves()]);
+    return new Map([...this.#delayed, ...this.#queuedResolves()]);
   }
 
   #queuedResolves(): ReadonlyMap<Fingerprint, OutgoingAlert> {

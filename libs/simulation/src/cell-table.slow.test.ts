@@ -8,10 +8,10 @@ import { TestCells, withCells } from './world/test-cells.ts';
 
 const TENANTS = ['t1', 't2', 't3'];
 
-const heldBy = ({ running }: AlertmanagerProcess): readonly string[] =>
+const runBy = ({ running }: AlertmanagerProcess): readonly string[] =>
   [...running.tenants.all()].filter(({ isHosted }) => isHosted).map(({ tenant }) => tenant);
-const held = (world: TestCells): readonly string[] =>
-  world.universe.alertmanagers.map((each) => heldBy(each).join());
+const kept = (world: TestCells): readonly string[] =>
+  world.universe.alertmanagers.map((each) => runBy(each).join());
 const sizesOf = (world: TestCells): readonly number[] =>
   world.universe.alertmanagers.map(({ running }) => running.parts.cluster.view().members.length);
 
@@ -45,7 +45,7 @@ describe('the table', () => {
       await world.run(20_000);
       for (const replica of world.replicasOf('a')) replica.start();
       await world.run(40_000);
-      expect(world.universe.alertmanagers.map((each) => heldBy(each).length)).toEqual([2, 2, 2, 2]);
+      expect(world.universe.alertmanagers.map((each) => runBy(each).length)).toEqual([2, 2, 2, 2]);
       expect(sizesOf(world)).toEqual([2, 2, 2, 2]);
     }));
 
@@ -59,7 +59,7 @@ describe('the table', () => {
       world.files.set('t3', world.universe.configuration);
       await world.reload();
       await world.run(2_000);
-      expect(held(world)).toEqual([',t2', ',t2', 't1,t3', 't1,t3']);
+      expect(kept(world)).toEqual([',t2', ',t2', 't1,t3', 't1,t3']);
       expect((await ask(revision)).tenants).toContainEqual({ tenant: 't3', cell: 'b' });
     }));
 
@@ -86,13 +86,13 @@ describe('the table', () => {
       for (const replica of world.replicasOf('b')) replica.start();
       for (const replica of old) {
         await world.run(40_000);
-        expect(held(world)).toEqual([',t1', ',t1', '', '']);
+        expect(kept(world)).toEqual([',t1', ',t1', '', '']);
         await world.settled(new Promise<void>((resolve) => replica.stop(resolve)));
         replica.cell = 'a';
         replica.start();
       }
       await world.run(120_000);
-      expect(world.universe.alertmanagers.map((each) => heldBy(each).length)).toEqual([1, 1, 1, 1]);
+      expect(world.universe.alertmanagers.map((each) => runBy(each).length)).toEqual([1, 1, 1, 1]);
       expect(sizesOf(world)).toEqual([2, 2, 2, 2]);
       expect(
         world.universe.alertmanagers.map(
@@ -112,7 +112,7 @@ describe('the table', () => {
       await fire(world, world.replicasOf('a'), '');
       await world.settled(world.at(0).post('/api/v2/tocsin/cells/tenants/move', { tenant: 't1', to: 'a' }));
       await world.run(60_000);
-      expect(held(world)).toEqual(['', '', 't1', 't1']);
+      expect(kept(world)).toEqual(['', '', 't1', 't1']);
       for (const spy of spies) spy.mockRestore();
       await world.run(30_000);
       expect(world.at(0).cells.placementOf('t1')?.cell).toBe('a');
@@ -125,13 +125,13 @@ describe('the table', () => {
       for (const replica of world.universe.alertmanagers) replica.crash();
       world.universe.start();
       await world.run(60_000);
-      expect(held(world)).toEqual([',t2', ',t2', 't1', 't1']);
+      expect(kept(world)).toEqual([',t2', ',t2', 't1', 't1']);
       expect((await world.settled(world.at(0).post('/api/v2/alerts', [], 't3')))?.status).toBe(503);
       await fire(world, world.replicasOf('b'), 't1');
       expect(world.universe.sink.arrivals).toHaveLength(1);
       world.universe.database.mode = 'works';
       await world.run(30_000);
-      expect(held(world)).toEqual([',t2', ',t2', 't1,t3', 't1,t3']);
+      expect(kept(world)).toEqual([',t2', ',t2', 't1,t3', 't1,t3']);
     }));
 });
 
@@ -178,7 +178,7 @@ describe('a replica', () => {
       expect(await drain()).toEqual({ waitingFor: ['cell a has not started tenant t1 yet'] });
       claim.mockRestore();
       await world.run(15_000);
-      expect(held(world)).toEqual([',t1', ',t1', '', '']);
+      expect(kept(world)).toEqual([',t1', ',t1', '', '']);
       expect(await drain()).toEqual({ waitingFor: [] });
     }));
 

@@ -229,13 +229,13 @@ it('a slow replica fetches no alerts that its sender is about to bring, and the 
     expect(fetchedEarly).toBe(0);
     // Announcements take 80 records, and there is at most one comparison.
     const records = sent.mock.calls.flatMap(([, { body }]) =>
-      body.type === 'held' ? body.tenants.flatMap((each) => each.records) : [],
+      body.type === 'kept' ? body.tenants.flatMap((each) => each.records) : [],
     );
     expect(records.length).toBeGreaterThan(0);
     expect(records.length).toBeLessThanOrEqual(100);
     await busyFor(20, 25);
-    const held = [...(slow.tenant.alerts.alerts() ?? [])];
-    expect(held.map((alert) => alert.labels.get('alertname'))).toContain(labels.alertname);
+    const kept = [...(slow.tenant.alerts.alerts() ?? [])];
+    expect(kept.map((alert) => alert.labels.get('alertname'))).toContain(labels.alertname);
   }));
 
 it('a slow replica fetches an end without waiting for its senders, so that it does not notify the alert again', () =>

@@ -56,7 +56,10 @@ const MECHANISMS: Readonly<Record<string, Evidence>> = {
   'sending a digest': decided('delivered', ({ digestOf }) => digestOf !== undefined),
   reminding: sentBecause('repeat interval elapsed'),
   'reminding after a mute': sentBecause('mute interval ended'),
-  'holding a reminder for an acknowledgement': decided('deduplicated', ({ heldBy }) => heldBy !== undefined),
+  'holding a reminder for an acknowledgement': decided(
+    'deduplicated',
+    ({ acknowledgedBy }) => acknowledgedBy !== undefined,
+  ),
   escalating: sentBecause('escalation'),
   'delaying an end': decided('resolve-delayed'),
 };

@@ -26,11 +26,11 @@ export function startTroubles(
     const earlier = byName.get(nameOf(each))?.episodes ?? [];
     byName.set(nameOf(each), { ...each, episodes: [...earlier, ...each.episodes] });
   }
-  const problems = [...byName.values()];
+  const allSeries = [...byName.values()];
   const pushed = [
     HEARTBEAT,
     vanishingFrom(random),
-    ...(targets === undefined ? [] : [CAUSE, SYMPTOM, ...problems]),
+    ...(targets === undefined ? [] : [CAUSE, SYMPTOM, ...allSeries]),
   ];
   universe.prometheus.start({
     series: pushed,
@@ -45,7 +45,7 @@ export function startTroubles(
     const outages = faults
       .filter(({ kind }) => kind === 'source')
       .map(({ at, until }) => ({ from: at, until }));
-    const subjects = [...new Set([...pushed, ...problems])].map((series): Labelled => {
+    const subjects = [...new Set([...pushed, ...allSeries])].map((series): Labelled => {
       const { labels } = series;
       const isPage = labels['severity'] === 'page';
       return {

@@ -66,6 +66,6 @@ function hint(code: string): string {
   if (code === '25006') return ' (this is a read-only standby: point --database.url at the primary)';
   if (code === '53100') return ' (its disk is full)';
   if (code === '53300') return ' (raise its max_connections, or use a connection pooler)';
-  if (code === '57014') return ' (statement timeout: the server is overloaded, or a lock is held)';
+  if (code === '57014') return ' (statement timeout: the server is overloaded, or a lock is taken)';
   return '';
 }

@@ -253,11 +253,11 @@ const asStateRow = (stored: StoredRow): StateRow => ({
 const removeText = (named: string, condition = ''): string => `
     DELETE FROM tocsin_state AS stored
     USING (
-      SELECT held.tenant, held.key FROM tocsin_state AS held
+      SELECT stored.tenant, stored.key FROM tocsin_state AS stored
       JOIN ${named}
-        ON held.tenant = named.tenant AND held.key = named.key
-      WHERE held.kind = $1 AND (held.seconds, held.nanos) <= (named.seconds, named.nanos) ${condition}
-      ORDER BY held.tenant, held.key FOR UPDATE OF held
+        ON stored.tenant = named.tenant AND stored.key = named.key
+      WHERE stored.kind = $1 AND (stored.seconds, stored.nanos) <= (named.seconds, named.nanos) ${condition}
+      ORDER BY stored.tenant, stored.key FOR UPDATE OF stored
     ) AS doomed
     WHERE stored.kind = $1 AND stored.tenant = doomed.tenant AND stored.key = doomed.key`;
 const removeArrays = '$2::bytea[], $3::bytea[], $4::int8[], $5::int4[]';

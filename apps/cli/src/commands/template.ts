@@ -35,7 +35,7 @@ export const templateRender: Command = {
     if (file !== '' && matchers.length > 0) throw AppError.invalid('use either --template.data or --alerts');
     const data =
       matchers.length > 0
-        ? await heldData(matchers, deps.client(args.text('url')))
+        ? await keptData(matchers, deps.client(args.text('url')))
         : file === ''
           ? exampleData(deps.wall())
           : readData(await deps.files.readText(file), file);
@@ -63,7 +63,7 @@ async function templateSet(globs: readonly string[], deps: CommandDeps): Promise
 }
 
 /** The alerts of a running alertmanager, as if they were one notification. */
-async function heldData(matchers: readonly string[], client: AlertmanagerClient): Promise<NotificationData> {
+async function keptData(matchers: readonly string[], client: AlertmanagerClient): Promise<NotificationData> {
   const query = matchers.map((each) => `filter=${encodeURIComponent(each)}`).join('&');
   const alerts = (await client.get(`alerts?${query}`)) as readonly (Omit<ShownAlert, 'receivers'> &
     Partial<ShownAlert>)[];

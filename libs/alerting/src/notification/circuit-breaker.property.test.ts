@@ -5,7 +5,7 @@ import {
   CircuitBreaker,
   SLOTS_MAX,
   SLOTS_WHEN_SLOW,
-  SLOT_HELD_MS,
+  SLOT_TAKEN_MS,
   PROBE_MAX_MS,
   type Slot,
 } from './circuit-breaker.ts';
@@ -63,8 +63,8 @@ describe('a destination that does not answer', () => {
   it('gets some attempts at first, and few from then on', () => {
     const breaker = new CircuitBreaker();
     expect(enterAll(breaker, 0)).toHaveLength(SLOTS_MAX);
-    expect(enterAll(breaker, SLOT_HELD_MS - 1)).toHaveLength(0);
-    expect(enterAll(breaker, SLOT_HELD_MS)).toHaveLength(SLOTS_WHEN_SLOW);
+    expect(enterAll(breaker, SLOT_TAKEN_MS - 1)).toHaveLength(0);
+    expect(enterAll(breaker, SLOT_TAKEN_MS)).toHaveLength(SLOTS_WHEN_SLOW);
   });
 
   it('leaves most of the capacity to other destinations, even when several do not answer', () => {
@@ -111,7 +111,7 @@ it('always allows an attempt within seconds, unless the destination itself asked
           continue;
         }
         expect(obstacle.until).toBeGreaterThan(now);
-        const longest = Math.max(breaker.pausedUntil, lastEntry + SLOT_HELD_MS, now + PROBE_MAX_MS);
+        const longest = Math.max(breaker.pausedUntil, lastEntry + SLOT_TAKEN_MS, now + PROBE_MAX_MS);
         expect(obstacle.until).toBeLessThanOrEqual(longest);
       }
     }),

@@ -22,7 +22,7 @@ export const SLOTS_MAX = 64;
 /** Open requests to a destination that answers too slowly. */
 export const SLOTS_WHEN_SLOW = 8;
 /** An attempt that gets no answer for this long gives its slot to another one. */
-export const SLOT_HELD_MS = 10_000;
+export const SLOT_TAKEN_MS = 10_000;
 /** Failures in a row after which a destination counts as unreachable. */
 export const FAILURES_UNTIL_OPEN = 5;
 const PROBE_FIRST_MS = 500;
@@ -57,7 +57,7 @@ export interface Slot {
 export class CircuitBreaker {
   readonly #rate: RateLimit | undefined;
   /** In the order in which they were taken. */
-  readonly #held = new Set<Slot>();
+  readonly #taken = new Set<Slot>();
   #slotsMax = SLOTS_MAX;
   #failures = 0;
   #probe: Slot | undefined;
@@ -94,17 +94,17 @@ export class CircuitBreaker {
     if (now < tokenAt) return { reason: 'rate-limit', until: tokenAt };
     if (this.isOpen) return undefined;
     this.#forgetUnanswered(now);
-    const [oldest] = this.#held;
+    const [oldest] = this.#taken;
     const slots = Math.min(this.#slotsMax, Math.floor(capacity * SHARE_OF_CAPACITY));
-    return oldest === undefined || this.#held.size < slots
+    return oldest === undefined || this.#taken.size < slots
       ? undefined
-      : { reason: 'busy', until: oldest.since + SLOT_HELD_MS };
+      : { reason: 'busy', until: oldest.since + SLOT_TAKEN_MS };
   }
 
   /** Starts an attempt. Call it only when there is no obstacle. */
   enter(now: MonoMs): Slot {
     const slot: Slot = { since: now };
-    this.#held.add(slot);
+    this.#taken.add(slot);
     if (this.isOpen) this.#probe = slot;
     if (this.#rate !== undefined) {
       this.#tokens = this.#tokensNow(this.#rate, now) - 1;
@@ -115,16 +115,16 @@ export class CircuitBreaker {
 
   /** The request is sent now. The time that a replica needs until then says nothing about the destination. */
   sending(slot: Slot, now: MonoMs): Slot {
-    if (!this.#held.delete(slot)) return slot;
+    if (!this.#taken.delete(slot)) return slot;
     const renewed: Slot = { since: now };
-    this.#held.add(renewed);
+    this.#taken.add(renewed);
     if (this.#probe === slot) this.#probe = renewed;
     return renewed;
   }
 
   /** Ends an attempt that says nothing about the destination, for example because nothing was sent. */
   leave(slot: Slot): void {
-    this.#held.delete(slot);
+    this.#taken.delete(slot);
     if (this.#probe === slot) this.#probe = undefined;
   }
 
@@ -133,7 +133,7 @@ export class CircuitBreaker {
     this.leave(slot);
     this.#failures = 0;
     this.#failedProbes = 0;
-    if (now - slot.since < SLOT_HELD_MS) this.#slotsMax = Math.min(SLOTS_MAX, this.#slotsMax + 1);
+    if (now - slot.since < SLOT_TAKEN_MS) this.#slotsMax = Math.min(SLOTS_MAX, this.#slotsMax + 1);
   }
 
   /** The attempt failed and may be retried. */
@@ -152,9 +152,9 @@ export class CircuitBreaker {
   }
 
   #forgetUnanswered(now: MonoMs): void {
-    for (const slot of this.#held) {
-      if (now < slot.since + SLOT_HELD_MS) return;
-      this.#held.delete(slot);
+    for (const slot of this.#taken) {
+      if (now < slot.since + SLOT_TAKEN_MS) return;
+      this.#taken.delete(slot);
       this.#slotsMax = Math.min(this.#slotsMax, SLOTS_WHEN_SLOW);
     }
   }

@@ -157,12 +157,12 @@ describe('decide', () => {
   const awaited = { peerHasMore: true, isPeerAwaited: true };
 
   it.each<[string, Omit<Row, 'claim' | 'expected'>, Partial<DedupQuestion>, string]>([
-    ['incomplete replica', ended, { isIncomplete: true }, 'end held'],
-    ['open incident', ended, { isIncidentOpen: true, targetLacksEnd: true }, 'end held'],
-    ['open incident', { entry: ended.entry }, { isIncidentOpen: true, isEmpty: true }, 'end held'],
+    ['incomplete replica', ended, { isIncomplete: true }, 'end withheld'],
+    ['open incident', ended, { isIncidentOpen: true, targetLacksEnd: true }, 'end withheld'],
+    ['open incident', { entry: ended.entry }, { isIncidentOpen: true, isEmpty: true }, 'end withheld'],
     ['nothing to show', { entry: ended.entry }, { isEmpty: true }, 'none'],
     ['rest is with a peer', { entry: ended.entry }, awaited, 'none'],
-    ['peer sends the end', ended, awaited, 'end held'],
+    ['peer sends the end', ended, awaited, 'end withheld'],
     ['all resolved', ended, { peerHasMore: true }, 'all alerts resolved'],
     ['all resolved', ended, { ...awaited, sendResolved: false }, 'all alerts resolved'],
     ['all resolved', ended, { isEscalation: true }, 'all alerts resolved'],
@@ -172,14 +172,14 @@ describe('decide', () => {
     ['mute ended', old, { isAcknowledged: true, remindSince: NOON }, 'mute interval ended'],
     ['target lacks an alert', old, { isAcknowledged: true, targetLacksFiring: true }, 'new alerts added'],
     ['target lacks an end', unchanged, { targetLacksEnd: true }, 'some alerts resolved'],
-    ['acknowledged', old, { isAcknowledged: true }, 'repeat held'],
+    ['acknowledged', old, { isAcknowledged: true }, 'repeat acknowledged'],
     ['nothing new', old, { isOutdated: true }, 'none'],
     ['nothing new', unchanged, { targetLacksEnd: true, sendResolved: false }, 'none'],
   ])('answers by the row "%s" for %j with %j', (name, row, facts, expected) => {
     const rule = ruleFor({ ...questionOf(row), ...facts });
-    const { isEndHeld, isHeld, reason } = rule.answer;
-    const held = (isEndHeld && 'end held') ?? (isHeld && 'repeat held');
-    expect([rule.name, held ?? reason]).toEqual([name, expected]);
+    const { isEndWithheld, isRepeatAcknowledged, reason } = rule.answer;
+    const skipped = (isEndWithheld && 'end withheld') ?? (isRepeatAcknowledged && 'repeat acknowledged');
+    expect([rule.name, skipped ?? reason]).toEqual([name, expected]);
   });
 
   const hashes = fc.uniqueArray(fc.integer({ min: 0, max: 12 }).map(hashOf), { maxLength: 8 });

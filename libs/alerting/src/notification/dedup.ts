@@ -64,9 +64,9 @@ export interface DedupAnswer {
   /** Shown by templates and webhooks. `none` when nothing is sent. */
   readonly reason: NotificationReason;
   /** A repeat is due, but an acknowledgement holds it back. */
-  readonly isHeld?: true;
+  readonly isRepeatAcknowledged?: true;
   /** The end of the group must wait, so the group keeps its resolved alerts for a later flush. */
-  readonly isEndHeld?: true;
+  readonly isEndWithheld?: true;
 }
 
 interface Rule {
@@ -77,7 +77,7 @@ interface Rule {
 
 const send = (reason: NotificationReason): DedupAnswer => ({ send: true, reason });
 const QUIET: DedupAnswer = { send: false, reason: 'none' };
-const HOLD_END: DedupAnswer = { ...QUIET, isEndHeld: true };
+const HOLD_END: DedupAnswer = { ...QUIET, isEndWithheld: true };
 
 /** A message without a firing alert says that the whole group is resolved, and closes its incident. */
 const RULES_IF_NONE_FIRES: readonly Rule[] = [
@@ -142,7 +142,7 @@ const RULES_IF_SOME_FIRE: readonly Rule[] = [
     answer: send('some alerts resolved'),
   },
   // Somebody is working on the alerts, and needs no reminder.
-  { name: 'acknowledged', when: isRepeatDue, answer: { ...QUIET, isHeld: true } },
+  { name: 'acknowledged', when: isRepeatDue, answer: { ...QUIET, isRepeatAcknowledged: true } },
 ];
 
 const NOTHING_NEW: Rule = { name: 'nothing new', when: () => true, answer: QUIET };

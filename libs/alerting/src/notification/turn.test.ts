@@ -15,7 +15,7 @@ const asked = (earlier: readonly EarlierReplica[], more: Partial<TurnQuestion> =
   flushedAt: FLUSH,
   earlier,
   positionAtFlush: earlier.length,
-  heldSince: undefined,
+  leasedSince: undefined,
   waitingSince: FLUSH,
   queuedMs: 0,
   peers: 2,
@@ -27,12 +27,12 @@ const asked = (earlier: readonly EarlierReplica[], more: Partial<TurnQuestion> =
 describe('the turn of a replica', () => {
   it('comes although peers take the lease again and again', () => {
     const now = FLUSH + 130 * SECOND;
-    expect(turnOf(asked([there], { now, heldSince: now })).at).toBe(FLUSH + (15 + 2 * 60) * SECOND);
+    expect(turnOf(asked([there], { now, leasedSince: now })).at).toBe(FLUSH + (15 + 2 * 60) * SECOND);
   });
 
   it('waits for a fresh lease after a long time in the queue of the destination', () => {
     const now = FLUSH + 110 * SECOND;
-    const question = asked([there], { now, heldSince: now, peers: 1, queuedMs: 95 * SECOND });
+    const question = asked([there], { now, leasedSince: now, peers: 1, queuedMs: 95 * SECOND });
     expect(turnOf(question)).toEqual({ at: now + 60 * SECOND, reason: 'lease' });
   });
 
@@ -41,7 +41,7 @@ describe('the turn of a replica', () => {
     [138, 140],
   ])('waits for a lease that begins after %i seconds, near the limit, until %i', (since, until) => {
     const now = FLUSH + since * SECOND;
-    expect(turnOf(asked([there], { now, heldSince: now })).at).toBe(FLUSH + until * SECOND);
+    expect(turnOf(asked([there], { now, leasedSince: now })).at).toBe(FLUSH + until * SECOND);
   });
 
   it.each<[string, TurnQuestion, number]>([
@@ -78,11 +78,11 @@ describe('the turn of a replica', () => {
   });
 
   it('waits while another replica sends, whatever its position, but no longer than the extension', () => {
-    const heldSince = FLUSH + 2 * SECOND;
-    const question = { heldSince, now: FLUSH + 15 * SECOND };
+    const leasedSince = FLUSH + 2 * SECOND;
+    const question = { leasedSince, now: FLUSH + 15 * SECOND };
     expect(turnOf(asked([there], question))).toEqual({ at: FLUSH + 75 * SECOND, reason: 'lease' });
-    expect(turnOf(asked([], question))).toEqual({ at: heldSince + 60 * SECOND, reason: 'lease' });
-    const late = turnOf(asked([there], { heldSince, now: FLUSH + 75 * SECOND }));
+    expect(turnOf(asked([], question))).toEqual({ at: leasedSince + 60 * SECOND, reason: 'lease' });
+    const late = turnOf(asked([there], { leasedSince, now: FLUSH + 75 * SECOND }));
     expect(late).toEqual({ at: FLUSH + 15 * SECOND, reason: 'position' });
   });
 

@@ -62,7 +62,7 @@ export interface TurnQuestion {
   /** Number of earlier replicas at that time. Replicas that joined since do not know the group. */
   readonly positionAtFlush: number;
   /** Since when another replica, at any position, has been sending this notification. */
-  readonly heldSince: MonoMs | undefined;
+  readonly leasedSince: MonoMs | undefined;
   /** The flush or the start of a retry. */
   readonly waitingSince: MonoMs;
   /** The time spent waiting for the destination since then. It does not count as waiting for peers. */
@@ -88,19 +88,19 @@ export interface Turn {
 }
 
 export function turnOf(question: TurnQuestion): Turn {
-  const { now, flushedAt, earlier, heldSince, peerTimeoutMs, extensionMaxMs: extensionMs } = question;
+  const { now, flushedAt, earlier, leasedSince, peerTimeoutMs, extensionMaxMs: extensionMs } = question;
   const willNoneSend = earlier.length > 0 && earlier.every((replica) => willNotSend(replica, flushedAt));
   const position = willNoneSend ? 0 : Math.min(earlier.length, question.positionAtFlush);
   const helperMs =
     question.isHelpNeeded === true ? peerTimeoutMs + (position - 1) * HELPERS_APART_MS : Infinity;
   const ownAt = flushedAt + Math.min(turnDelayMs(position, peerTimeoutMs), Math.max(peerTimeoutMs, helperMs));
-  if (heldSince !== undefined) {
+  if (leasedSince !== undefined) {
     // Peers that take the lease again and again must not extend the wait without end. There is time for each once.
     const firstLeaseAt = Math.max(ownAt, question.waitingSince) + question.queuedMs;
     const lastLeaseAt = firstLeaseAt + Math.max(0, question.peers - 1) * extensionMs;
     const at = Math.max(
-      Math.min(Math.max(ownAt, heldSince), lastLeaseAt) + extensionMs,
-      Math.min(heldSince, lastLeaseAt + extensionMs) + LAST_LEASE_MS,
+      Math.min(Math.max(ownAt, leasedSince), lastLeaseAt) + extensionMs,
+      Math.min(leasedSince, lastLeaseAt + extensionMs) + LAST_LEASE_MS,
     );
     if (now < at) return { at, reason: 'lease' };
   }

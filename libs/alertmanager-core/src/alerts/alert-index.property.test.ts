@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { AlertIndex, type Indexed } from './alert-index.ts';
 
-const heldOf = (labels: Readonly<Record<string, string>>): Indexed => {
+const keptOf = (labels: Readonly<Record<string, string>>): Indexed => {
   const alert: Alert = {
     labels: LabelSet.fromObject(labels),
     annotations: LabelSet.empty,
@@ -47,28 +47,28 @@ describe('the index of alerts', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const index = new AlertIndex<Indexed>();
-        const held = new Map<string, Indexed>();
+        const kept = new Map<string, Indexed>();
         for (const each of steps) {
           if ('add' in each) {
             for (const given of each.add) {
-              const item = heldOf(given);
+              const item = keptOf(given);
               const { fingerprint } = item.alert.labels;
-              if (held.has(fingerprint)) continue;
-              held.set(fingerprint, item);
+              if (kept.has(fingerprint)) continue;
+              kept.set(fingerprint, item);
               index.add(item);
             }
           } else if ('remove' in each) {
-            const gone = [...held.values()].filter((_, at) => each.remove.some((n) => n % held.size === at));
-            for (const { alert } of gone) held.delete(alert.labels.fingerprint);
+            const gone = [...kept.values()].filter((_, at) => each.remove.some((n) => n % kept.size === at));
+            for (const { alert } of gone) kept.delete(alert.labels.fingerprint);
             index.remove(gone);
           } else {
             const candidates = index.candidates(each.ask);
-            const expected = [...found(held.values(), each.ask)].sort();
+            const expected = [...found(kept.values(), each.ask)].sort();
             expect(found(candidates, each.ask)).toEqual(expected);
             expect(new Set(candidates).size).toBe(candidates.length);
           }
         }
-        expect(fingerprints(index.all())).toEqual([...held.keys()].sort());
+        expect(fingerprints(index.all())).toEqual([...kept.keys()].sort());
       }),
       { numRuns: 500 },
     );
@@ -78,7 +78,7 @@ describe('the index of alerts', () => {
     const index = new AlertIndex<Indexed>();
     const add = (from: number, to: number): void => {
       for (let number = from; number < to; number++)
-        index.add(heldOf({ alertname: 'Up', instance: `web-${number}` }));
+        index.add(keptOf({ alertname: 'Up', instance: `web-${number}` }));
     };
     add(0, 10_000);
     index.all();
@@ -90,7 +90,7 @@ describe('the index of alerts', () => {
 
   it('keeps no trace of a removed item, even if nobody lists the items', () => {
     const index = new AlertIndex<Indexed>();
-    const item = heldOf({ instance: 'a' });
+    const item = keptOf({ instance: 'a' });
     index.add(item);
     index.remove([item]);
     index.add(item);
@@ -99,12 +99,12 @@ describe('the index of alerts', () => {
 
   it('never changes a list that it has returned', () => {
     const index = new AlertIndex<Indexed>();
-    const items = ['a', 'b', 'c'].map((text) => heldOf({ instance: text }));
+    const items = ['a', 'b', 'c'].map((text) => keptOf({ instance: text }));
     for (const item of items) index.add(item);
     const before = index.all();
     const copy = [...before];
     index.remove(items.slice(0, 1));
-    index.add(heldOf({ instance: 'd' }));
+    index.add(keptOf({ instance: 'd' }));
     index.all();
     expect(before).toEqual(copy);
   });

@@ -39,9 +39,9 @@ export class AlertIndex<T extends Indexed> {
   remove(items: readonly T[]): void {
     if (items.length === 0) return;
     const removed = new Set(items);
-    const isHeld = (item: T): boolean => !removed.has(item);
-    this.#ordered = this.#ordered.filter(isHeld);
-    this.#added = this.#added.filter(isHeld);
+    const isKept = (item: T): boolean => !removed.has(item);
+    this.#ordered = this.#ordered.filter(isKept);
+    this.#added = this.#added.filter(isKept);
     this.#names.clear();
   }
 

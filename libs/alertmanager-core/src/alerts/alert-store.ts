@@ -33,7 +33,7 @@ import type { AlertnameLimit } from './alertname-limit.ts';
 import { sinceReceipt } from '../clocks/scheduler-ends.ts';
 import { WrongSenders } from '../clocks/wrong-senders.ts';
 import type { Emit } from '../emit.ts';
-import { Held, type HeldAlert } from './held-alert.ts';
+import { Kept, type KeptAlert } from './kept-alert.ts';
 import type { Report } from '../hooks.ts';
 import { alertnameOf, bytesOfAlert, type LeftOut, type MemoryAccount } from '../memory/alert-memory.ts';
 import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
@@ -111,24 +111,24 @@ interface Deps extends Seams {
 export class AlertStore {
   /** Texts by which alerts that are sent again are recognised. */
   readonly texts: AlertTexts = new AlertTexts();
-  readonly timeouts: PostponedTimeouts<HeldAlert>;
+  readonly timeouts: PostponedTimeouts<KeptAlert>;
   readonly wrongSenders: WrongSenders;
   readonly writer: AlertWriter;
   readonly restored: RestoredAlerts;
   readonly peers: PeerCopies;
   readonly #deps: Deps;
-  readonly #held = new Map<Fingerprint, Held>();
-  readonly #index = new AlertIndex<Held>();
+  readonly #kept = new Map<Fingerprint, Kept>();
+  readonly #index = new AlertIndex<Kept>();
   #partialUntil: MonoMs = -Infinity;
 
   constructor(deps: Deps) {
     this.#deps = deps;
     this.wrongSenders = new WrongSenders(deps.clock);
-    this.timeouts = new PostponedTimeouts<HeldAlert>({
+    this.timeouts = new PostponedTimeouts<KeptAlert>({
       ...deps,
-      all: () => this.#held.values(),
-      isExempt: (labels) => this.restored.of({ labels })?.isHeldBack === true || deps.isHeartbeat(labels),
-      replace: (held, alert) => this.#replaceEnd(held as Held, alert),
+      all: () => this.#kept.values(),
+      isExempt: (labels) => this.restored.of({ labels })?.isWithheld === true || deps.isHeartbeat(labels),
+      replace: (kept, alert) => this.#replaceEnd(kept as Kept, alert),
     });
     this.writer = new AlertWriter(deps);
     this.restored = new RestoredAlerts({
@@ -137,19 +137,19 @@ export class AlertStore {
     });
     this.peers = new PeerCopies({
       ...deps,
-      held: this.#held,
+      kept: this.#kept,
       restored: this.restored,
       timeouts: this.timeouts,
       writer: this.writer,
       add: (alert) => this.#add(alert, 'peers', false),
-      chargeChange: (held, before) => this.#chargeChange(held, before),
+      chargeChange: (kept, before) => this.#chargeChange(kept, before),
       explainChange: (before, after, now) => this.#explainChange(before, after, now),
-      dispatch: (held, isNew) => this.#dispatch(held, isNew),
+      dispatch: (kept, isNew) => this.#dispatch(kept, isNew),
     });
   }
 
   get size(): number {
-    return this.#held.size;
+    return this.#kept.size;
   }
 
   /**
@@ -161,18 +161,18 @@ export class AlertStore {
   }
 
   *alerts(): IterableIterator<Alert> {
-    for (const { alert } of this.#held.values()) yield alert;
+    for (const { alert } of this.#kept.values()) yield alert;
   }
 
   /**
    * Returns the alerts that may match, sorted by fingerprint: all that match every matcher, and few others.
    */
-  candidates(matchers: readonly Matcher[]): readonly HeldAlert[] {
+  candidates(matchers: readonly Matcher[]): readonly KeptAlert[] {
     return this.#index.candidates(matchers);
   }
 
   get(fingerprint: Fingerprint): Alert | undefined {
-    return this.#held.get(fingerprint)?.alert;
+    return this.#kept.get(fingerprint)?.alert;
   }
 
   /**
@@ -194,12 +194,12 @@ export class AlertStore {
     const now = clock.wall();
     const alert = afterDowntime(restored, resolveTimeoutMs, now);
     limit.admits(alert, true, now);
-    const held = new Held(alert, restored.alert, bytes, 'open');
-    held.isStoredOver = restored.isOver;
-    held.resendMs = restored.resendMs;
-    held.changedAt = restored.changedAt;
-    this.#hold(held);
-    this.restored.add(held, restored);
+    const kept = new Kept(alert, restored.alert, bytes, 'open');
+    kept.isStoredOver = restored.isOver;
+    kept.resendMs = restored.resendMs;
+    kept.changedAt = restored.changedAt;
+    this.#hold(kept);
+    this.restored.add(kept, restored);
     return alert;
   }
 
@@ -215,8 +215,8 @@ export class AlertStore {
 
   /** Alerts that may join their groups. */
   *dispatchable(): IterableIterator<Alert> {
-    for (const { alert } of this.#held.values())
-      if (this.restored.of(alert)?.isHeldBack !== true) yield alert;
+    for (const { alert } of this.#kept.values())
+      if (this.restored.of(alert)?.isWithheld !== true) yield alert;
   }
 
   /** Stores alerts of this process. Returns those that are invalid with their index and the reason. */
@@ -282,10 +282,10 @@ export class AlertStore {
     return rejections;
   }
 
-  #hold(held: Held): void {
-    this.#held.set(held.alert.labels.fingerprint, held);
-    this.#index.add(held);
-    this.#deps.memory.charge(alertnameOf(held.alert), held.pool, held.bytes);
+  #hold(kept: Kept): void {
+    this.#kept.set(kept.alert.labels.fingerprint, kept);
+    this.#index.add(kept);
+    this.#deps.memory.charge(alertnameOf(kept.alert), kept.pool, kept.bytes);
   }
 
   /** Validates, merges, stores and dispatches one alert. Throws AppError `invalid` or `limit`. */
@@ -293,7 +293,7 @@ export class AlertStore {
     const { known, sentAt } = raw;
     const { now } = options;
     const written = intakeAlert(raw, options);
-    const old = known?.held instanceof Held ? known.held : this.#held.get(written.labels.fingerprint);
+    const old = known?.kept instanceof Kept ? known.kept : this.#kept.get(written.labels.fingerprint);
     const posted = sentAt === undefined ? written : sinceReceipt(written, sentAt, old?.alert);
     this.#observe(sender, posted, sentAt, old);
 
@@ -302,54 +302,54 @@ export class AlertStore {
     // The sender gets no error. To it, the alert looks accepted.
     if (!this.#deps.limit.admits(alert, old !== undefined, now)) return alert;
 
-    const held = old ?? this.#add(alert, sender, known !== undefined);
+    const kept = old ?? this.#add(alert, sender, known !== undefined);
     if (old === undefined || this.#replace(old, alert, now)) {
-      held.changedAt = Math.max(this.#deps.changeTime(), held.changedAt + 1);
-      this.#deps.onChange(held.alert);
+      kept.changedAt = Math.max(this.#deps.changeTime(), kept.changedAt + 1);
+      this.#deps.onChange(kept.alert);
     }
-    if (known !== undefined && held.known === undefined) {
-      held.known = known;
-      this.texts.keep(known, held);
+    if (known !== undefined && kept.known === undefined) {
+      kept.known = known;
+      this.texts.keep(known, kept);
     }
-    this.writer.storeIfWorth(held, now);
+    this.writer.storeIfWorth(kept, now);
 
-    this.#dispatch(held, old === undefined);
-    return held.alert;
+    this.#dispatch(kept, old === undefined);
+    return kept.alert;
   }
 
   /** Notes what a message says about its sender. It changes no alert. */
-  #observe(sender: string, posted: Alert, sentAt: Instant | undefined, held: Held | undefined): void {
+  #observe(sender: string, posted: Alert, sentAt: Instant | undefined, kept: Kept | undefined): void {
     if (this.#deps.isHeartbeat(posted.labels)) this.#deps.senders.onHeartbeat(posted);
-    if (held !== undefined && isHeldInOutage(posted)) held.copiesUntil = msOf(posted.endsAt);
+    if (kept !== undefined && isHeldInOutage(posted)) kept.copiesUntil = msOf(posted.endsAt);
     // After a pause, requests are old, which looks like a clock that is behind.
     if (this.timeouts.recoveryMs > 0) return;
     if (sentAt !== undefined) this.wrongSenders.onScheduler(sender, posted, sentAt);
-    else if (held !== undefined) this.wrongSenders.onRepeat(sender, posted, held);
+    else if (kept !== undefined) this.wrongSenders.onRepeat(sender, posted, kept);
   }
 
   /** Stores what a sender has said about a held alert. Returns false if it was only sent again. */
-  #replace(held: Held, alert: Alert, now: WallMs): boolean {
-    const before = held.alert;
+  #replace(kept: Kept, alert: Alert, now: WallMs): boolean {
+    const before = kept.alert;
     this.restored.confirm(before);
-    held.isEndGuessed = false;
-    held.resendMs = Math.max(0, now - msOf(before.updatedAt));
-    held.alert = alert;
-    this.#chargeChange(held, before);
-    return this.#explainChange(before, held.alert, now) || isEndedBySender(before) !== isEndedBySender(alert);
+    kept.isEndGuessed = false;
+    kept.resendMs = Math.max(0, now - msOf(before.updatedAt));
+    kept.alert = alert;
+    this.#chargeChange(kept, before);
+    return this.#explainChange(before, kept.alert, now) || isEndedBySender(before) !== isEndedBySender(alert);
   }
 
   /** A group needs several times the memory of an alert, so a reserve also pays for the groups of its alerts. */
-  #dispatch(held: Held, isNew: boolean): void {
+  #dispatch(kept: Kept, isNew: boolean): void {
     const { groupCount, memory, onAlert } = this.#deps;
-    if (!isNew || held.pool === 'open') return onAlert(held.alert);
+    if (!isNew || kept.pool === 'open') return onAlert(kept.alert);
     const before = groupCount();
-    onAlert(held.alert);
-    held.groups = groupCount() - before;
-    memory.attributeGroups(held.pool, held.groups);
+    onAlert(kept.alert);
+    kept.groups = groupCount() - before;
+    memory.attributeGroups(kept.pool, kept.groups);
   }
 
   /** Throws AppError `limit` if the tenant has too many alerts, or if there is no memory for this one. */
-  #add(incoming: Alert, sender: string, isCompact: boolean): Held {
+  #add(incoming: Alert, sender: string, isCompact: boolean): Kept {
     this.#checkCapacity();
     if (!isCompact) {
       incoming.labels.share();
@@ -366,26 +366,26 @@ export class AlertStore {
       this.#markPartial(PARTIAL_MS);
       throw NO_MEMORY;
     }
-    const held = new Held(incoming, undefined, bytes, pool);
-    this.#hold(held);
+    const kept = new Kept(incoming, undefined, bytes, pool);
+    this.#hold(kept);
     this.#explain(incoming, 'new');
-    return held;
+    return kept;
   }
 
   /** A held alert is never refused. If there is no memory for its longer texts, it keeps the earlier ones. */
-  #chargeChange(held: Held, before: Alert): void {
+  #chargeChange(kept: Kept, before: Alert): void {
     const { annotations, generatorUrl } = before;
-    if (held.alert.annotations === annotations && held.alert.generatorUrl === generatorUrl) return;
+    if (kept.alert.annotations === annotations && kept.alert.generatorUrl === generatorUrl) return;
     const { memory, refused, onMemoryFull } = this.#deps;
-    held.alert.annotations.compact();
-    const addedBytes = bytesOfAlert(held.alert) - held.bytes;
+    kept.alert.annotations.compact();
+    const addedBytes = bytesOfAlert(kept.alert) - kept.bytes;
     if (addedBytes <= 0 || memory.canHold(addedBytes)) {
-      held.bytes += addedBytes;
-      return memory.charge(alertnameOf(before), held.pool, addedBytes);
+      kept.bytes += addedBytes;
+      return memory.charge(alertnameOf(before), kept.pool, addedBytes);
     }
-    held.alert = { ...held.alert, annotations, generatorUrl };
-    if (held.known !== undefined)
-      Object.assign(held.known, { annotations, annotationsText: annotations.json });
+    kept.alert = { ...kept.alert, annotations, generatorUrl };
+    if (kept.known !== undefined)
+      Object.assign(kept.known, { annotations, annotationsText: annotations.json });
     onMemoryFull();
     refused.longerTexts(alertnameOf(before));
   }
@@ -405,17 +405,17 @@ export class AlertStore {
   }
 
   /** Postpones the timeout of an alert, or gives it its stated end back. */
-  #replaceEnd(held: Held, alert: Alert): void {
-    const before = held.alert;
-    held.alert = alert;
-    held.isEndGuessed = false;
+  #replaceEnd(kept: Kept, alert: Alert): void {
+    const before = kept.alert;
+    kept.alert = alert;
+    kept.isEndGuessed = false;
     if (isPostponed(before)) this.#explainChange(before, alert, this.#deps.clock.wall());
     this.#deps.onAlert(alert);
   }
 
   #checkCapacity(): void {
     const { max, onFull } = this.#deps.capacity;
-    if (this.#held.size < max()) return;
+    if (this.#kept.size < max()) return;
     onFull();
     throw new AppError('limit', `the limit of ${max()} alerts is reached`);
   }
@@ -448,18 +448,18 @@ export class AlertStore {
 
   /** Records whether the last flush suppressed the alert, for `alertmanager_alerts`. */
   mark(fingerprint: Fingerprint, isSuppressed: boolean): void {
-    const held = this.#held.get(fingerprint);
-    if (held === undefined) return;
-    held.isSuppressed = isSuppressed;
-    if (held.isStoredOver) return;
+    const kept = this.#kept.get(fingerprint);
+    if (kept === undefined) return;
+    kept.isSuppressed = isSuppressed;
+    if (kept.isStoredOver) return;
     // A flush is the first to notice that an alert has timed out.
     const now = this.#deps.clock.wall();
-    if (isResolvedAt(held.alert, now)) this.writer.storeIfWorth(held, now);
+    if (isResolvedAt(kept.alert, now)) this.writer.storeIfWorth(kept, now);
   }
 
   /** Whether the last flush suppressed the alert; undefined before its first flush. */
   isSuppressed(fingerprint: Fingerprint): boolean | undefined {
-    return this.#held.get(fingerprint)?.isSuppressed;
+    return this.#kept.get(fingerprint)?.isSuppressed;
   }
 
   /** Counts alerts that are not resolved. */
@@ -469,7 +469,7 @@ export class AlertStore {
     readonly unprocessed: number;
   } {
     const counts = { active: 0, suppressed: 0, unprocessed: 0 };
-    for (const { alert, isSuppressed } of this.#held.values()) {
+    for (const { alert, isSuppressed } of this.#kept.values()) {
       if (isResolvedAt(alert, now)) continue;
       if (isSuppressed === undefined) counts.unprocessed++;
       else if (isSuppressed) counts.suppressed++;
@@ -481,19 +481,19 @@ export class AlertStore {
   /** Removes and returns resolved alerts that are no longer needed. */
   collectGarbage(isNeeded: (fingerprint: Fingerprint) => boolean): readonly Alert[] {
     const now = this.#deps.clock.wall();
-    const gone: Held[] = [];
-    for (const held of this.#held.values()) {
-      const { fingerprint } = held.alert.labels;
-      if (!isResolvedAt(held.alert, now) || isNeeded(fingerprint)) continue;
-      if (now < held.copiesUntil) continue;
-      this.#held.delete(fingerprint);
-      this.writer.forget(held);
-      this.restored.confirm(held.alert);
-      this.#deps.limit.forget(held.alert);
-      this.#deps.memory.charge(alertnameOf(held.alert), held.pool, -held.bytes);
-      this.#deps.memory.attributeGroups(held.pool, -held.groups);
-      if (held.known !== undefined) this.texts.forget(held.known);
-      gone.push(held);
+    const gone: Kept[] = [];
+    for (const kept of this.#kept.values()) {
+      const { fingerprint } = kept.alert.labels;
+      if (!isResolvedAt(kept.alert, now) || isNeeded(fingerprint)) continue;
+      if (now < kept.copiesUntil) continue;
+      this.#kept.delete(fingerprint);
+      this.writer.forget(kept);
+      this.restored.confirm(kept.alert);
+      this.#deps.limit.forget(kept.alert);
+      this.#deps.memory.charge(alertnameOf(kept.alert), kept.pool, -kept.bytes);
+      this.#deps.memory.attributeGroups(kept.pool, -kept.groups);
+      if (kept.known !== undefined) this.texts.forget(kept.known);
+      gone.push(kept);
     }
     this.#index.remove(gone);
     this.#deps.memory.setGroups(this.#deps.groupCount());

@@ -7,7 +7,7 @@
  * which they are kept here, and then both share one text.
  */
 import { ownCopy, type LabelSet } from '@tocsin/model';
-import type { HeldAlert } from './held-alert.ts';
+import type { KeptAlert } from './kept-alert.ts';
 
 export interface KnownText {
   /** The labels as the sender wrote them. */
@@ -16,7 +16,7 @@ export interface KnownText {
   annotationsText: string;
   annotations: LabelSet;
   /** The alert with these labels, while it is in memory. */
-  held: HeldAlert | undefined;
+  kept: KeptAlert | undefined;
 }
 
 export class AlertTexts {
@@ -30,27 +30,27 @@ export class AlertTexts {
     return this.#byText.get(labelsText);
   }
 
-  keep(known: KnownText, held: HeldAlert): void {
-    const { annotations, labels } = held.alert;
+  keep(known: KnownText, kept: KeptAlert): void {
+    const { annotations, labels } = kept.alert;
     // An alert that was restored or came from a peer has label sets already, and must not be in memory twice.
     if (known.labels !== labels && known.labels.equals(labels)) {
       known.labels = labels;
-      known.text = heldText(known.text, labels);
+      known.text = keptText(known.text, labels);
     }
     if (known.annotations !== annotations && known.annotations.equals(annotations)) {
       known.annotations = annotations;
-      known.annotationsText = heldText(known.annotationsText, annotations);
+      known.annotationsText = keptText(known.annotationsText, annotations);
     }
-    known.held = held;
+    known.kept = kept;
     this.#byText.set(known.text, known);
   }
 
   forget(known: KnownText): void {
-    known.held = undefined;
+    known.kept = undefined;
     if (this.#byText.get(known.text) === known) this.#byText.delete(known.text);
   }
 }
 
 /** Returns a text that can be kept without keeping the whole request: that of the label set, or a copy. */
-export const heldText = (text: string, set: LabelSet): string =>
+export const keptText = (text: string, set: LabelSet): string =>
   set.json === text ? set.json : ownCopy(text);

@@ -12,7 +12,7 @@ import {
 import { isResolvedAt, type Tenant } from '@tocsin/model';
 import { afterEndedRow, afterFiringRow, AlertRow, worthStoring } from './alert-state.ts';
 import { isPostponed, statedOf } from './postponed-timeouts.ts';
-import type { Held } from './held-alert.ts';
+import type { Kept } from './kept-alert.ts';
 
 /** Changes are collected for this long and written together. */
 const WRITE_DELAY_MS = 250;
@@ -44,9 +44,9 @@ interface Deps extends Seams {
 export class AlertWriter {
   readonly #deps: Deps;
   /** Alerts with changes that must be written, oldest first, with the time of the change. */
-  readonly #dirty = new Map<Held, MonoMs>();
+  readonly #dirty = new Map<Kept, MonoMs>();
   /** Alerts of which only a new end time must be written. */
-  readonly #lagging = new Set<Held>();
+  readonly #lagging = new Set<Kept>();
   #laggingPace = ENDS_A_SECOND_MIN;
   #cancelLagging: Cancel | undefined;
   #cancelWrite: Cancel | undefined;
@@ -64,40 +64,40 @@ export class AlertWriter {
   }
 
   /** To be called after each change of an alert. */
-  storeIfWorth(held: Held, now: WallMs): void {
-    if (this.#dirty.has(held) || this.#deps.isReplay === true) return;
+  storeIfWorth(kept: Kept, now: WallMs): void {
+    if (this.#dirty.has(kept) || this.#deps.isReplay === true) return;
     const worth =
-      isPostponed(held.alert) && held.stored !== undefined
+      isPostponed(kept.alert) && kept.stored !== undefined
         ? undefined
-        : worthStoring(held.stored, held.isStoredOver, held.alert, now);
-    if (worth === 'soon') this.#storeSoon(held);
+        : worthStoring(kept.stored, kept.isStoredOver, kept.alert, now);
+    if (worth === 'soon') this.#storeSoon(kept);
     if (worth !== 'sometime') return;
-    this.#lagging.add(held);
+    this.#lagging.add(kept);
     this.#cancelLagging ??= this.#deps.timers.after(1_000, () => this.#writeLagging());
   }
 
   /** To be called when an alert is deleted. */
-  forget(held: Held): void {
-    this.#dirty.delete(held);
-    this.#lagging.delete(held);
+  forget(kept: Kept): void {
+    this.#dirty.delete(kept);
+    this.#lagging.delete(kept);
   }
 
   #writeLagging(): void {
     this.#laggingPace = Math.max(this.#laggingPace, this.#lagging.size / ENDS_SPREAD_SECONDS);
     let left = this.#laggingPace;
-    for (const held of this.#lagging) {
+    for (const kept of this.#lagging) {
       if (left-- <= 0) break;
-      this.#storeSoon(held);
+      this.#storeSoon(kept);
     }
     const isDone = this.#lagging.size === 0;
     if (isDone) this.#laggingPace = ENDS_A_SECOND_MIN;
     this.#cancelLagging = isDone ? undefined : this.#deps.timers.after(1_000, () => this.#writeLagging());
   }
 
-  #storeSoon(held: Held): void {
-    if (this.#dirty.has(held)) return;
-    this.#lagging.delete(held);
-    this.#dirty.set(held, this.#deps.clock.mono());
+  #storeSoon(kept: Kept): void {
+    if (this.#dirty.has(kept)) return;
+    this.#lagging.delete(kept);
+    this.#dirty.set(kept, this.#deps.clock.mono());
     if (this.#writing === undefined) this.#writeLater();
   }
 
@@ -139,58 +139,58 @@ export class AlertWriter {
     }
   }
 
-  #takePiece(): readonly Held[] {
-    const piece: Held[] = [];
+  #takePiece(): readonly Kept[] {
+    const piece: Kept[] = [];
     let bytes = 0;
-    for (const held of this.#dirty.keys()) {
+    for (const kept of this.#dirty.keys()) {
       if (piece.length === WRITE_PIECE || bytes > WRITE_PIECE_BYTES) break;
-      bytes += held.bytes;
-      this.#dirty.delete(held);
-      piece.push(held);
+      bytes += kept.bytes;
+      this.#dirty.delete(kept);
+      piece.push(kept);
     }
     return piece;
   }
 
   /** Resolves when each alert is stored or was refused. */
-  #write(piece: readonly Held[]): Promise<void> {
+  #write(piece: readonly Kept[]): Promise<void> {
     const { clock, committer, tenant } = this.#deps;
     const now = clock.wall();
     return new Promise((done) => {
       let left = piece.length;
-      let byKey: ReadonlyMap<string, Held> | undefined;
+      let byKey: ReadonlyMap<string, Kept> | undefined;
       const resolve = (): void => {
         if (--left === 0) done();
       };
       const waiter: RowWaiter = {
         resolve,
         reject: (error, { key }) => {
-          byKey ??= new Map(piece.map((held) => [held.alert.labels.fingerprint, held]));
-          this.#onRefused(byKey.get(key) as Held, error);
+          byKey ??= new Map(piece.map((kept) => [kept.alert.labels.fingerprint, kept]));
+          this.#onRefused(byKey.get(key) as Kept, error);
           resolve();
         },
       };
-      for (const held of piece) {
-        const isOver = isResolvedAt(held.alert, now);
-        const stated = statedOf(held.alert);
-        if (held.stored === undefined || held.isStoredOver === isOver) held.stored = stated;
-        else held.stored = (isOver ? afterFiringRow : afterEndedRow)(held.stored, stated);
-        held.isStoredOver = isOver;
+      for (const kept of piece) {
+        const isOver = isResolvedAt(kept.alert, now);
+        const stated = statedOf(kept.alert);
+        if (kept.stored === undefined || kept.isStoredOver === isOver) kept.stored = stated;
+        else kept.stored = (isOver ? afterFiringRow : afterEndedRow)(kept.stored, stated);
+        kept.isStoredOver = isOver;
         committer.enqueue(
           'alert',
-          new AlertRow(tenant, held.stored, held.resendMs, isOver, held.changedAt),
+          new AlertRow(tenant, kept.stored, kept.resendMs, isOver, kept.changedAt),
           waiter,
         );
       }
     });
   }
 
-  #onRefused(held: Held, error: unknown): void {
-    held.stored = undefined;
+  #onRefused(kept: Kept, error: unknown): void {
+    kept.stored = undefined;
     const { clock, logger } = this.#deps;
     if (clock.mono() < this.#nextWarningAt) return;
     this.#nextWarningAt = clock.mono() + WARNING_INTERVAL_MS;
     logger.warn('Cannot store alert; trying again with its next change', {
-      alert: held.alert.labels.toString(),
+      alert: kept.alert.labels.toString(),
       err: messageOf(error),
     });
   }

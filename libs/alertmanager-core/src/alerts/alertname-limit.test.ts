@@ -24,7 +24,7 @@ const alert = (
   labels: { alertname, instance },
   endsAt: alertmanager.time(endsInMs),
 });
-async function held(alertmanager: TestAlertmanager): Promise<readonly string[]> {
+async function kept(alertmanager: TestAlertmanager): Promise<readonly string[]> {
   const { body } = await alertmanager.request('GET', '/api/v2/alerts');
   return (body as { labels: { alertname: string; instance: string } }[])
     .map(({ labels }) => `${labels.alertname} ${labels.instance}`)
@@ -41,7 +41,7 @@ it('drops, counts and reports alerts above the limit, but accepts other names an
     alert(alertmanager, 'B', '1'),
   );
   await alertmanager.post(alert(alertmanager, 'A', '4'));
-  expect(await held(alertmanager)).toEqual(['A 1', 'A 2', 'B 1']);
+  expect(await kept(alertmanager)).toEqual(['A 1', 'A 2', 'B 1']);
   expect(alertmanager.meter.value(LIMITED)).toBe(2);
   expect(alertmanager.decisions('dropped-at-limit')).toHaveLength(1);
   const warnings = alertmanager.logger.lines.filter(({ message }) =>
@@ -61,9 +61,9 @@ it('replaces the alert that ended first, unless it fires again', async () => {
   await alertmanager.run(3 * MINUTE);
   await alertmanager.post(alert(alertmanager, 'A', 'early'));
   await alertmanager.post(alert(alertmanager, 'A', 'new'));
-  expect(await held(alertmanager)).toEqual(['A early', 'A lasting', 'A new']);
+  expect(await kept(alertmanager)).toEqual(['A early', 'A lasting', 'A new']);
   await alertmanager.post(alert(alertmanager, 'A', 'newer'));
-  expect(await held(alertmanager)).not.toContain('A newer');
+  expect(await kept(alertmanager)).not.toContain('A newer');
 });
 
 it('frees places when alerts are deleted, and keeps them after a restart', async () => {
@@ -74,7 +74,7 @@ it('frees places when alerts are deleted, and keeps them after a restart', async
   await alertmanager.run(SECOND);
   await alertmanager.restart(SECOND);
   await alertmanager.post(alert(alertmanager, 'A', '4'));
-  expect(await held(alertmanager)).toEqual(['A 2', 'A 3']);
+  expect(await kept(alertmanager)).toEqual(['A 2', 'A 3']);
 });
 
 it('adds the alert name to the metric only if the feature is enabled', async () => {

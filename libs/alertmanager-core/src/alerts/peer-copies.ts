@@ -3,10 +3,10 @@ import { isEndedBySender, joinCopies } from '@tocsin/alerting';
 import { AppError, type Seams, type WallMs } from '@tocsin/kernel';
 import { addMs, instantOf, type Alert, type Fingerprint } from '@tocsin/model';
 import type { AlertnameLimit } from './alertname-limit.ts';
-import type { AlertCopy, HeldCopy } from '../replication/alert-copy.ts';
+import type { AlertCopy, KeptCopy } from '../replication/alert-copy.ts';
 import { isPostponed, type PostponedTimeouts, statedOf } from './postponed-timeouts.ts';
 import type { RefusedAlerts } from './refused-alerts.ts';
-import type { Held, HeldAlert } from './held-alert.ts';
+import type { Kept, KeptAlert } from './kept-alert.ts';
 import type { AlertWriter } from './alert-writer.ts';
 import type { RestoredAlerts } from './restored-alerts.ts';
 import type { Senders } from './senders.ts';
@@ -16,17 +16,17 @@ const asTimeout = (alert: Alert): Alert => (isEndedBySender(alert) ? { ...alert,
 
 /** The functions are those of `AlertStore`. */
 interface Deps extends Pick<Seams, 'clock'> {
-  readonly held: ReadonlyMap<Fingerprint, Held>;
+  readonly kept: ReadonlyMap<Fingerprint, Kept>;
   readonly restored: RestoredAlerts;
-  readonly timeouts: PostponedTimeouts<HeldAlert>;
+  readonly timeouts: PostponedTimeouts<KeptAlert>;
   readonly senders: Senders;
   readonly writer: AlertWriter;
   readonly limit: AlertnameLimit;
   readonly refused: RefusedAlerts;
-  readonly add: (alert: Alert) => Held;
-  readonly chargeChange: (held: Held, before: Alert) => void;
+  readonly add: (alert: Alert) => Kept;
+  readonly chargeChange: (kept: Kept, before: Alert) => void;
   readonly explainChange: (before: Alert, after: Alert, now: WallMs) => void;
-  readonly dispatch: (held: Held, isNew: boolean) => void;
+  readonly dispatch: (kept: Kept, isNew: boolean) => void;
   readonly onAlert: (alert: Alert) => void;
 }
 
@@ -37,32 +37,32 @@ export class PeerCopies {
     this.#deps = deps;
   }
 
-  copies(): IterableIterator<HeldCopy> {
-    return this.#deps.held.values();
+  copies(): IterableIterator<KeptCopy> {
+    return this.#deps.kept.values();
   }
 
-  copyOf(fingerprint: Fingerprint): HeldCopy | undefined {
-    return this.#deps.held.get(fingerprint);
+  copyOf(fingerprint: Fingerprint): KeptCopy | undefined {
+    return this.#deps.kept.get(fingerprint);
   }
 
   /**
    * Whether the end is only assumed, because neither a sender nor another replica has reported the alert
    * since.
    */
-  isGuess({ isEndGuessed, alert }: HeldCopy): boolean {
+  isGuess({ isEndGuessed, alert }: KeptCopy): boolean {
     return isEndGuessed || isPostponed(alert) || this.#deps.restored.of(alert) !== undefined;
   }
 
   /** Whether the alert has the origin of a sender that has stopped. If a peer gets repeats, they come from another. */
-  hasStoppedSender({ alert }: HeldCopy): boolean {
+  hasStoppedSender({ alert }: KeptCopy): boolean {
     const now = this.#deps.clock.wall();
     return (this.#deps.senders.of(alert, now)?.timedOutAt ?? Infinity) <= now;
   }
 
   /** Returns the version for a replica that lacks the alert, or undefined if its stated end is only assumed. */
-  offerOf(held: HeldCopy): AlertCopy | undefined {
-    if (!this.isGuess(held)) return held;
-    const { alert, changedAt, resendMs } = held;
+  offerOf(kept: KeptCopy): AlertCopy | undefined {
+    if (!this.isGuess(kept)) return kept;
+    const { alert, changedAt, resendMs } = kept;
     if (!isPostponed(alert) || this.#deps.restored.of(alert) !== undefined) return undefined;
     return { alert: statedOf(alert), changedAt, resendMs, lateForMs: this.#deps.timeouts.lateForMs };
   }
@@ -75,44 +75,44 @@ export class PeerCopies {
     const now = this.#deps.clock.wall();
     const { fingerprint } = copy.alert.labels;
     const { lateForMs } = copy;
-    let held = this.#deps.held.get(fingerprint);
+    let kept = this.#deps.kept.get(fingerprint);
     // A postponed alert is only better than none.
-    if (held !== undefined && lateForMs !== undefined) return false;
-    if (!this.#deps.limit.admits(copy.alert, held !== undefined, now))
+    if (kept !== undefined && lateForMs !== undefined) return false;
+    if (!this.#deps.limit.admits(copy.alert, kept !== undefined, now))
       throw new AppError('limit', 'the limit of alerts with one name is reached');
-    const isNew = held === undefined;
-    if (held === undefined) {
+    const isNew = kept === undefined;
+    if (kept === undefined) {
       try {
-        held = this.#deps.add(copy.alert);
+        kept = this.#deps.add(copy.alert);
       } catch (error) {
         if (error instanceof AppError) this.#deps.refused.alert(copy.alert, error);
         throw error;
       }
-      held.alert =
+      kept.alert =
         lateForMs === undefined
-          ? this.#deps.timeouts.apply(held.alert, now)
-          : this.#deps.timeouts.adopt(held.alert, now, lateForMs);
-      held.changedAt = copy.changedAt;
+          ? this.#deps.timeouts.apply(kept.alert, now)
+          : this.#deps.timeouts.adopt(kept.alert, now, lateForMs);
+      kept.changedAt = copy.changedAt;
     } else {
-      const before = held.alert;
+      const before = kept.alert;
       // The end of a restored alert is only assumed, so the stored version is compared.
       const { restored } = this.#deps.restored.of(before) ?? {};
       const stated = statedOf(before);
-      const { alert, changedAt } = joinCopies(restored ?? { alert: stated, changedAt: held.changedAt }, copy);
+      const { alert, changedAt } = joinCopies(restored ?? { alert: stated, changedAt: kept.changedAt }, copy);
       if (alert === stated || alert === restored?.alert) return false;
       this.#deps.restored.confirm(before);
-      held.isEndGuessed = false;
+      kept.isEndGuessed = false;
       const isSame = alert.annotations.equals(before.annotations);
       const annotations = isSame ? before.annotations : alert.annotations.compact();
       const joined = { ...alert, labels: before.labels, annotations };
-      held.alert = this.#deps.timeouts.apply(isEndedBySender(copy.alert) ? joined : asTimeout(joined), now);
-      this.#deps.chargeChange(held, before);
-      held.changedAt = changedAt;
-      this.#deps.explainChange(before, held.alert, now);
+      kept.alert = this.#deps.timeouts.apply(isEndedBySender(copy.alert) ? joined : asTimeout(joined), now);
+      this.#deps.chargeChange(kept, before);
+      kept.changedAt = changedAt;
+      this.#deps.explainChange(before, kept.alert, now);
     }
-    held.resendMs ||= copy.resendMs;
-    this.#deps.writer.storeIfWorth(held, now);
-    this.#deps.dispatch(held, isNew);
+    kept.resendMs ||= copy.resendMs;
+    this.#deps.writer.storeIfWorth(kept, now);
+    this.#deps.dispatch(kept, isNew);
     return true;
   }
 
@@ -121,17 +121,17 @@ export class PeerCopies {
    * answered yet.
    */
   moveEnd(fingerprint: Fingerprint, leftMs: number, isGuess = false): void {
-    const held = this.#deps.held.get(fingerprint);
+    const kept = this.#deps.kept.get(fingerprint);
     this.#deps.timeouts.check();
-    if (held === undefined || (isGuess && isPostponed(held.alert))) return;
+    if (kept === undefined || (isGuess && isPostponed(kept.alert))) return;
     const now = this.#deps.clock.wall();
-    const before = held.alert;
+    const before = kept.alert;
     if (!isGuess) this.#deps.restored.confirm(before);
-    held.isEndGuessed = isGuess;
-    held.alert = asTimeout({ ...statedOf(before), endsAt: addMs(instantOf(now), leftMs) });
-    if (!isGuess) held.alert = this.#deps.timeouts.apply(held.alert, now);
-    this.#deps.explainChange(before, held.alert, now);
-    this.#deps.writer.storeIfWorth(held, now);
-    this.#deps.onAlert(held.alert);
+    kept.isEndGuessed = isGuess;
+    kept.alert = asTimeout({ ...statedOf(before), endsAt: addMs(instantOf(now), leftMs) });
+    if (!isGuess) kept.alert = this.#deps.timeouts.apply(kept.alert, now);
+    this.#deps.explainChange(before, kept.alert, now);
+    this.#deps.writer.storeIfWorth(kept, now);
+    this.#deps.onAlert(kept.alert);
   }
 }

@@ -47,9 +47,9 @@ export const statedOf = (alert: Alert): Alert => postponements.get(alert)?.state
 export const isPostponed = (alert: Alert): boolean => postponements.has(alert);
 export const postponedAt = (alert: Alert): WallMs | undefined => postponements.get(alert)?.at;
 
-interface Deps<Held> extends Seams {
+interface Deps<Kept> extends Seams {
   readonly senders: Senders;
-  readonly all: () => Iterable<Held>;
+  readonly all: () => Iterable<Kept>;
   /** Whether the end of the alert must stay as it is, for example because it is a heartbeat. */
   readonly isExempt: (labels: LabelSet) => boolean;
   /** Whether senders may be repeating their alerts to another cluster. */
@@ -58,11 +58,11 @@ interface Deps<Held> extends Seams {
   readonly isClustered?: boolean;
   /** See `Recovery`. */
   readonly recoveryMs: () => number;
-  readonly replace: (held: Held, alert: Alert) => void;
+  readonly replace: (kept: Kept, alert: Alert) => void;
 }
 
-export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
-  readonly #deps: Deps<Held>;
+export class PostponedTimeouts<Kept extends { readonly alert: Alert }> {
+  readonly #deps: Deps<Kept>;
   #checkedAt: MonoMs | undefined;
   #schedulerBehindUntil: MonoMs = -Infinity;
   #peerBehindUntil: MonoMs = -Infinity;
@@ -76,7 +76,7 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
   #isLogged = false;
   readonly #confirmedEnds = new WeakSet<Alert>();
 
-  constructor(deps: Deps<Held>) {
+  constructor(deps: Deps<Kept>) {
     this.#deps = deps;
     this.#decidedUntil = deps.clock.wall();
     deps.meter.add(metrics.timeoutsPostponed, 0, {});
@@ -178,9 +178,9 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
       senders.all(now).some((each) => outageSince(each, now) < soon);
     this.#hasPostponed = false;
     let overdue = 0;
-    for (const held of isNeeded ? all() : []) {
-      const next = this.#versionOf(held.alert, now, isPostponed(held.alert));
-      if (next !== held.alert) replace(held, next);
+    for (const kept of isNeeded ? all() : []) {
+      const next = this.#versionOf(kept.alert, now, isPostponed(kept.alert));
+      if (next !== kept.alert) replace(kept, next);
       if (!isPostponed(next)) continue;
       this.#hasPostponed = true;
       if (next.inhibitsUntil === undefined && msOf(statedOf(next).endsAt) <= now) overdue++;

@@ -2,13 +2,13 @@
 import type { Seams } from '@tocsin/kernel';
 import { instantOf, isResolvedAt, msOf, type Alert, type AlertHash, type Instant } from '@tocsin/model';
 import { afterDowntime, type RestoredAlert } from './alert-state.ts';
-import type { Held } from './held-alert.ts';
+import type { Kept } from './kept-alert.ts';
 
 interface Unconfirmed {
-  readonly held: Held;
+  readonly kept: Kept;
   readonly restored: RestoredAlert;
   /** It was not passed to its groups yet. */
-  isHeldBack: boolean;
+  isWithheld: boolean;
 }
 
 interface Deps extends Pick<Seams, 'clock'> {
@@ -26,8 +26,8 @@ export class RestoredAlerts {
     this.#deps = deps;
   }
 
-  add(held: Held, restored: RestoredAlert): void {
-    this.#unconfirmed.set(held.alert.labels.hash, { held, restored, isHeldBack: true });
+  add(kept: Kept, restored: RestoredAlert): void {
+    this.#unconfirmed.set(kept.alert.labels.hash, { kept, restored, isWithheld: true });
   }
 
   /** Usually there are none, and the hash of the labels need not be computed. */
@@ -52,17 +52,17 @@ export class RestoredAlerts {
     inhibit: (alert: Alert) => void,
   ): IterableIterator<void> {
     for (const each of this.#unconfirmed.values()) {
-      const { held, restored } = each;
+      const { kept, restored } = each;
       const now = this.#deps.clock.wall();
       const believed = believedState(restored);
       const isOver = restored.isOver && believed !== 'firing';
       const alert = afterDowntime({ ...restored, isOver }, this.#deps.resolveTimeoutMs(), now);
       if (believed === 'over') {
-        held.alert = restored.alert;
+        kept.alert = restored.alert;
         inhibit(alert);
       } else {
-        each.isHeldBack = false;
-        held.alert = alert;
+        each.isWithheld = false;
+        kept.alert = alert;
         this.#deps.onAlert(alert);
       }
       yield;
@@ -76,20 +76,20 @@ export class RestoredAlerts {
   onPeerResolved(resolved: readonly AlertHash[], at: Instant): void {
     if (this.#unconfirmed.size === 0) return;
     for (const hash of resolved) {
-      const { held, restored, isHeldBack } = this.#unconfirmed.get(hash) ?? {};
-      if (held === undefined || isHeldBack === true) continue;
-      if (isResolvedAt(held.alert, this.#deps.clock.wall())) continue;
+      const { kept, restored, isWithheld } = this.#unconfirmed.get(hash) ?? {};
+      if (kept === undefined || isWithheld === true) continue;
+      if (isResolvedAt(kept.alert, this.#deps.clock.wall())) continue;
       if (msOf(at) <= msOf(restored?.alert.updatedAt ?? at)) continue;
-      held.alert = { ...held.alert, endsAt: instantOf(this.#deps.clock.wall()) };
-      this.#deps.confirmEnd(held.alert);
-      this.#deps.onAlert(held.alert);
+      kept.alert = { ...kept.alert, endsAt: instantOf(this.#deps.clock.wall()) };
+      this.#deps.confirmEnd(kept.alert);
+      this.#deps.onAlert(kept.alert);
     }
   }
 
   /** Whether a restored alert is past its stored end, and is neither reported since the start nor kept for its sender. */
   isOutdated(hash: AlertHash): boolean {
-    const { held, restored } = this.#unconfirmed.get(hash) ?? {};
-    if (held?.alert.inhibitsUntil !== undefined) return false;
+    const { kept, restored } = this.#unconfirmed.get(hash) ?? {};
+    if (kept?.alert.inhibitsUntil !== undefined) return false;
     return restored !== undefined && isResolvedAt(restored.alert, this.#deps.clock.wall());
   }
 }

@@ -10,11 +10,11 @@ import { compareInstants, instantOf, msOf, type Alert, type Instant } from '@toc
 const FIRING_MIN_MS = CLOCK_TOLERANCE_MS + 1_000;
 
 /** Returns the alert with an end by our clock. A firing alert stays firing, however late it arrives. */
-export function sinceReceipt(alert: Alert, sentAt: Instant, held: Alert | undefined): Alert {
+export function sinceReceipt(alert: Alert, sentAt: Instant, kept: Alert | undefined): Alert {
   if (compareInstants(alert.endsAt, sentAt) <= 0) {
     if (isEndedBySender(alert)) return alert;
     // Senders repeat an end for minutes, which must not move it.
-    return { ...alert, endsAt: held !== undefined && isEndedBySender(held) ? held.endsAt : alert.updatedAt };
+    return { ...alert, endsAt: kept !== undefined && isEndedBySender(kept) ? kept.endsAt : alert.updatedAt };
   }
   const [end, now] = [msOf(alert.endsAt), msOf(alert.updatedAt)];
   const lagMs = now - msOf(sentAt);

@@ -13,7 +13,7 @@ import { isEndedBySender } from '@tocsin/alerting';
 import { CLOCKS_AGREE_MS } from '@tocsin/cluster';
 import type { Clock, MonoMs } from '@tocsin/kernel';
 import { compareInstants, msOf, type Alert, type Instant } from '@tocsin/model';
-import type { HeldAlert } from '../alerts/held-alert.ts';
+import type { KeptAlert } from '../alerts/kept-alert.ts';
 
 /** Senders repeat their alerts every one or two minutes. */
 const REPORTED_MS = 5 * 60_000;
@@ -24,7 +24,7 @@ const SENDERS_MAX = 100;
 export class WrongSenders {
   readonly #clock: Clock;
   /** The alerts whose last repeat had a symptom. */
-  readonly #suspects = new WeakSet<HeldAlert>();
+  readonly #suspects = new WeakSet<KeptAlert>();
   readonly #found = new Map<string, { readonly at: MonoMs; readonly line: string }>();
 
   constructor(clock: Clock) {
@@ -39,11 +39,11 @@ export class WrongSenders {
   }
 
   /** For an alert of the HTTP API, before it is merged with `held`. */
-  onRepeat(sender: string, alert: Alert, held: HeldAlert): void {
-    const symptom = symptomOf(alert, held.alert);
-    if (symptom === undefined) this.#suspects.delete(held);
-    else if (this.#suspects.has(held)) this.#note(sender, `firing alerts from ${sender} ${symptom}`);
-    else this.#suspects.add(held);
+  onRepeat(sender: string, alert: Alert, kept: KeptAlert): void {
+    const symptom = symptomOf(alert, kept.alert);
+    if (symptom === undefined) this.#suspects.delete(kept);
+    else if (this.#suspects.has(kept)) this.#note(sender, `firing alerts from ${sender} ${symptom}`);
+    else this.#suspects.add(kept);
   }
 
   onScheduler(sender: string, { updatedAt }: Alert, sentAt: Instant): void {

@@ -121,11 +121,11 @@ export function restoredGroupStates(
     if (cut < 0 || state === undefined) continue;
     const isOwn = row.key.slice(0, cut) === replica;
     const id = row.key.slice(cut + 1);
-    const held = best.get(id);
+    const kept = best.get(id);
     const isBetter =
-      held === undefined ||
-      (isOwn && !held.isOwn) ||
-      (isOwn === held.isOwn && (row.seconds - held.row.seconds || row.nanos - held.row.nanos) > 0);
+      kept === undefined ||
+      (isOwn && !kept.isOwn) ||
+      (isOwn === kept.isOwn && (row.seconds - kept.row.seconds || row.nanos - kept.row.nanos) > 0);
     if (isBetter) best.set(id, { row, isOwn, state });
   }
   return new Map([...best].map(([id, { state }]) => [id, state]));

@@ -47,9 +47,9 @@ const logOf = ({ logger }: TestAlertmanager): string => logger.lines.map(({ mess
 it('refuses new alerts of a flood, and still notifies of other names and of ends', async () => {
   const alertmanager = await started();
   expect(await post(alertmanager, flood)).toBe(400);
-  const held = alertsOf(alertmanager).size;
-  expect(held).toBeLessThan(400);
-  expect(await post(alertmanager, flood.slice(0, held))).toBe(200);
+  const kept = alertsOf(alertmanager).size;
+  expect(kept).toBeLessThan(400);
+  expect(await post(alertmanager, flood.slice(0, kept))).toBe(200);
   expect(await post(alertmanager, [...disk, { alertname: 'Disk', instance: 'cache' }])).toBe(200);
   await alertmanager.run(MINUTE);
   expect(await post(alertmanager, flood.slice(0, 1), { endsInMs: 0 })).toBe(200);
@@ -59,7 +59,7 @@ it('refuses new alerts of a flood, and still notifies of other names and of ends
 
   const { meter } = alertmanager;
   meter.collect();
-  expect(meter.value(tenantMetrics.limitReached, { tenant: '', limit: 'memory' })).toBe(600 - held);
+  expect(meter.value(tenantMetrics.limitReached, { tenant: '', limit: 'memory' })).toBe(600 - kept);
   expect(meter.value(tenantMetrics.memoryFull, { tenant: '' })).toBe(1);
   expect(meter.value(tenantMetrics.memoryFull, { tenant: 'other' })).toBe(0);
   expect(logOf(alertmanager)).toContain('Refused an alert: not enough memory');
@@ -105,15 +105,15 @@ it('keeps a reserve for other tenants when many senders invent names', async () 
   expect(await post(alertmanager, disk, { tenant: 'other' })).toBe(200);
 });
 
-it('restores every alert that it held when all reserves were in use', async () => {
+it('restores every alert that it had when all reserves were in use', async () => {
   const alertmanager = await started();
   const sizes = (): number[] => ['', 'other'].map((tenant) => alertsOf(alertmanager, tenant).size);
   for (const tenant of ['', 'other'])
     for (const address of ['10.6.6.1', '10.6.6.2']) await inventNames(alertmanager, address, tenant);
   await alertmanager.run(MINUTE);
-  const held = sizes();
+  const kept = sizes();
   await alertmanager.restart(1_000);
-  expect(sizes()).toEqual(held);
+  expect(sizes()).toEqual(kept);
   expect(logOf(alertmanager)).not.toContain('Not enough memory to restore');
 });
 
@@ -140,7 +140,7 @@ it('counts the bytes of alerts and their groups', async () => {
   expect(alertsOf(grouped).size).toBeLessThan(70);
 });
 
-it('accepts a held alert whose annotations outgrow the memory, and keeps the earlier ones', async () => {
+it('accepts a known alert whose annotations outgrow the memory, and keeps the earlier ones', async () => {
   const alertmanager = await started();
   await post(alertmanager, disk, { summary: 'short' });
   expect(await post(alertmanager, disk, { summary: 'x'.repeat(LIMIT_BYTES), endsInMs: 2 * HOUR })).toBe(200);

@@ -23,8 +23,8 @@ const ALERT_BYTES = 1_000;
 const GROUP_BYTES = 6_000;
 /** Up to this share of the limit, every alert is accepted. */
 export const OPEN_SHARE = 0.8;
-/** Held alerts that grow may fill this share, and so may a restore that cannot be complete. */
-const HELD_SHARE = 0.95;
+/** Kept alerts that grow may fill this share, and so may a restore that cannot be complete. */
+const KEPT_SHARE = 0.95;
 /** A name may use the reserve while it holds less than this share of the free memory. */
 const SMALL_NAME_SHARE = 1 / 32;
 /** Each reserve of a sender may grow to this share of the free memory. */
@@ -112,7 +112,7 @@ export class MemoryAccount {
 
   /** Whether there is capacity for a restored alert, or for a held one that grows by `bytes`. */
   canHold(bytes: number): boolean {
-    return this.#memory.usedBytes + bytes <= this.#memory.limitBytes * HELD_SHARE;
+    return this.#memory.usedBytes + bytes <= this.#memory.limitBytes * KEPT_SHARE;
   }
 
   /** Whether these alerts fit into the whole limit, if the tenant has `groups` groups with them. */

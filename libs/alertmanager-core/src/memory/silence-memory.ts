@@ -39,7 +39,7 @@ interface MemoryWish {
   readonly kind: keyof SilenceUsage;
   readonly bytes: number;
   /** Returns the bytes of this kind that the author holds already. It is only called near the limit. */
-  readonly heldByAuthor: () => number;
+  readonly usedByAuthor: () => number;
 }
 
 /** Throws AppError `limit` if `bytes` more do not fit. */
@@ -55,7 +55,7 @@ export function requireSilenceMemory(
   alertLimitBytes: number,
   all: Iterable<{ readonly silenceUsage: SilenceUsage }>,
   own: SilenceUsage,
-  { kind, bytes, heldByAuthor }: MemoryWish,
+  { kind, bytes, usedByAuthor }: MemoryWish,
 ): void {
   const limitBytes = Math.floor(alertLimitBytes * SHARE_OF_ALERT_MEMORY);
   let usedBytes = 0;
@@ -66,7 +66,7 @@ export function requireSilenceMemory(
   const isKindFitting = own[kind] + bytes <= freeBytes * (isSmall ? SMALL_MULTIPLE : 1);
   if (isKindFitting && tenantBytes <= freeBytes * TENANT_MULTIPLE) return;
   const isReserveOpen = isSmall && tenantBytes <= freeBytes * AUTHORS_MULTIPLE;
-  if (isReserveOpen && heldByAuthor() + bytes <= freeBytes * AUTHOR_SHARE) return;
+  if (isReserveOpen && usedByAuthor() + bytes <= freeBytes * AUTHOR_SHARE) return;
   throw new AppError(
     'limit',
     `not enough memory for more ${kind}: this needs ${bytes} bytes, ${usedBytes} of ${limitBytes} are used, and the rest is a reserve; ${ADVICE[kind]}. The limit grows with the memory of the process, or with --alerts.memory-limit-bytes`,

@@ -79,13 +79,13 @@ export const stateMetrics = {
   },
   silencesStateSize: {
     name: 'alertmanager_silences_state_size',
-    help: 'The number of silences held, expired ones included.',
+    help: 'The number of silences in memory, expired ones included.',
     type: 'gauge',
     labels: [],
   },
   silencesMatcherIndexSize: {
     name: 'alertmanager_silences_matcher_index_size',
-    help: 'The number of silences whose compiled matchers are held.',
+    help: 'The number of silences whose compiled matchers are in memory.',
     type: 'gauge',
     labels: [],
   },

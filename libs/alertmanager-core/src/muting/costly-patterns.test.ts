@@ -152,7 +152,7 @@ describe('requests whose patterns together need too much work', () => {
       const many = Array.from({ length: 50 }, (_, index) => filter(index)).join('&');
       const { body, status } = await alertmanager.request('GET', `/api/v2/${path}?${many}`);
       expect(status).toBe(400);
-      expect(reasonOf(body)).toContain('needs too much work for the alerts held here');
+      expect(reasonOf(body)).toContain('needs too much work for the alerts in memory');
       expect((await alertmanager.request('GET', `/api/v2/${path}?${filter(0)}`)).status).toBe(200);
     },
   );

@@ -185,14 +185,14 @@ it.each([
 ])('after losing a claim in a storm, %s', async (_title, position, isInOrder) => {
   const cluster = new FakeCluster({ position });
   const alertmanager = await started(cluster);
-  let held: { readonly key: string; readonly since: number } | undefined;
+  let leased: { readonly key: string; readonly since: number } | undefined;
   cluster.leases = {
     ...noLeases,
     mustClaim: true,
-    holderOf: (key) => (key === held?.key ? { peer: 'other', since: held.since } : undefined),
+    holderOf: (key) => (key === leased?.key ? { peer: 'other', since: leased.since } : undefined),
     claim: (key) => {
-      if (held !== undefined || alertmanager.only.requests.length < 100) return true;
-      held = { key, since: alertmanager.world.now };
+      if (leased !== undefined || alertmanager.only.requests.length < 100) return true;
+      leased = { key, since: alertmanager.world.now };
       return Promise.resolve(false);
     },
   };

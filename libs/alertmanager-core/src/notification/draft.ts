@@ -99,7 +99,7 @@ export class Draft {
   readonly #partial: readonly PartialMessage[];
   readonly answer: DedupAnswer;
   /** This holds back a repeat that is due. */
-  readonly heldBy: Hold | undefined;
+  readonly acknowledgedBy: Hold | undefined;
   readonly #isAcknowledged: boolean;
   readonly #tenant: Tenant;
   #id: string | undefined;
@@ -126,8 +126,8 @@ export class Draft {
     this.lacking = integration.sendResolved && deps.mayLackAlerts() ? lackingAlerts(batch, entry) : [];
     this.#partial = deps.partialDeliveries.since(pending.lease, entry);
     this.answer = decide(this.#question(deps, batch));
-    this.heldBy = this.answer.isHeld === true ? hold : undefined;
-    if (this.answer.isEndHeld === true) context.onEndWithheld?.();
+    this.acknowledgedBy = this.answer.isRepeatAcknowledged === true ? hold : undefined;
+    if (this.answer.isEndWithheld === true) context.onEndWithheld?.();
   }
 
   #question(deps: DraftDeps, batch: Batch): DedupQuestion {
@@ -248,7 +248,7 @@ function withoutEarlierRoutes(
 }
 
 export function explainNotSent(deps: DraftDeps, draft: Draft, reason: string = draft.answer.reason): void {
-  const { entry, heldBy, pending } = draft;
+  const { entry, acknowledgedBy, pending } = draft;
   const { group, trace } = pending.context;
   deps.emit(
     deps.tenant,
@@ -260,7 +260,7 @@ export function explainNotSent(deps: DraftDeps, draft: Draft, reason: string = d
       reason,
       firing: draft.firing,
       resolved: draft.resolved,
-      ...(heldBy && { heldBy }),
+      ...(acknowledgedBy && { acknowledgedBy }),
       ...(entry && { entry: aboutEntry(deps, entry) }),
     },
     trace.traceparent,

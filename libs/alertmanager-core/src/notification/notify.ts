@@ -123,7 +123,7 @@ type Permission =
    */
   | 'first-in-turn'
   /** It took the lease before it had to wait, and no other replica had its turn since then. */
-  | 'held'
+  | 'leased'
   | 'must-claim';
 
 class NotificationRun {
@@ -299,8 +299,8 @@ class NotificationRun {
     if (reason === 'paused') leases.giveUp(lease, destination.pausedForMs);
     // If a destination is unreachable from here, other replicas may still reach it, so the lease is not kept.
     // A lease that is kept during an outage would also use up the time for which they wait for this replica.
-    let isHeld = isFirstInTurn && (reason === 'busy' || reason === 'rate-limit');
-    if (isHeld) leases.take(lease);
+    let isLeased = isFirstInTurn && (reason === 'busy' || reason === 'rate-limit');
+    if (isLeased) leases.take(lease);
     let coveredUntil: CoveredUntil;
     const enteredAt = this.#deps.clock.mono();
     try {
@@ -309,18 +309,18 @@ class NotificationRun {
         hasTried: this.#notification.attempts > 0,
         flush: context,
         onOutage: () => {
-          if (isHeld) leases.release(lease);
-          isHeld = false;
+          if (isLeased) leases.release(lease);
+          isLeased = false;
         },
         joinDigest: () =>
           this.#joinDigest(
-            isHeld,
+            isLeased,
             () => context.signal.reason !== undefined,
             (at) => (coveredUntil = at),
           ),
       });
       this.#countQueuedTime(enteredAt);
-      if (admission !== 'covered') return this.#admitted(admission, isHeld ? 'held' : 'must-claim');
+      if (admission !== 'covered') return this.#admitted(admission, isLeased ? 'leased' : 'must-claim');
     } catch (thrown) {
       return this.#refused('awaiting-destination', thrown);
     }
@@ -450,7 +450,7 @@ class NotificationRun {
     );
   }
 
-  #joinDigest(isHeld: boolean, isExcluded: () => boolean, onCovered: (at: MonoMs) => void): DigestMember {
+  #joinDigest(isLeased: boolean, isExcluded: () => boolean, onCovered: (at: MonoMs) => void): DigestMember {
     this.#advance('awaiting-destination', { type: 'digest-began' });
     return digestMember(this.#deps, this.#pending, {
       attempts: this.#notification.attempts,
@@ -462,7 +462,7 @@ class NotificationRun {
       readSettings: () => this.#readSettings(),
       spanOf: (draft) => this.#spanOf(draft),
       release: () => {
-        if (!isHeld || this.#mayBeTakenOver) this.#deps.cluster.leases.release(this.#pending.lease);
+        if (!isLeased || this.#mayBeTakenOver) this.#deps.cluster.leases.release(this.#pending.lease);
       },
       onCovered,
       onLeftOut: () => this.#advance('in-digest', { type: 'left-out' }),
@@ -478,7 +478,7 @@ class NotificationRun {
     this.#settings ??= await this.#readSettings();
     if (isReading) await this.#coordination.catchUp();
     // Another replica may have had its turn while this one waited for the destination or a slow disk.
-    const hasWaited = isReading || this.#permission === 'held';
+    const hasWaited = isReading || this.#permission === 'leased';
     if (hasWaited && this.#permission !== 'must-claim' && this.#mayBeTakenOver) {
       leases.release(lease);
       this.#permission = 'must-claim';

@@ -15,10 +15,10 @@ export async function untilPeersHaveSent(
   { clock, timers }: Pick<Seams, 'clock' | 'timers'>,
 ): Promise<void> {
   const deadline = clock.mono() + PEER_DELIVERIES_MS;
-  let held = leases.keysOfPeers();
+  let leased = leases.keysOfPeers();
   for (;;) {
-    held = held.filter((key) => leases.holderOf(key) !== undefined);
-    if (held.length === 0 || clock.mono() >= deadline) return;
+    leased = leased.filter((key) => leases.holderOf(key) !== undefined);
+    if (leased.length === 0 || clock.mono() >= deadline) return;
     await delay(timers, CHECK_MS);
   }
 }

@@ -126,7 +126,7 @@ function turnNow(
     })),
     isHelpNeeded: isFirstSlow === true && members.every(({ isTocsin }) => isTocsin),
     positionAtFlush: isRequested ? 0 : context.position,
-    heldSince: leases.holderOf(key)?.since,
+    leasedSince: leases.holderOf(key)?.since,
     ...waited,
     // The wait for a member that has died since must not use up the time of the next sender.
     peers: Math.max(context.peers, members.length - 1),

@@ -35,8 +35,8 @@ export function lackingAlerts(
   entry: NflogEntry | undefined,
 ): readonly AlertHash[] {
   if (entry === undefined) return [];
-  const held = new Set([...unsuppressed, ...suppressed].map(({ alert }) => alert.labels.hash));
-  return entry.firing.filter((hash) => !held.has(hash));
+  const kept = new Set([...unsuppressed, ...suppressed].map(({ alert }) => alert.labels.hash));
+  return entry.firing.filter((hash) => !kept.has(hash));
 }
 
 /**

@@ -16,7 +16,7 @@ export interface AlertCopy extends ReplicatedAlert {
   readonly lateForMs?: number;
 }
 
-export interface HeldCopy extends AlertCopy {
+export interface KeptCopy extends AlertCopy {
   /** A number derived from the fingerprint, for checksums. */
   readonly mark: number;
   /** Another replica may know a later end, and was asked but has not answered yet. */

@@ -320,8 +320,8 @@ export class AlertExchange {
     if (leadMs < LEAD_MAX_MS) this.#leadMs = Math.max(this.#leadMs, leadMs);
     const peer = this.#peers.get(from) ?? this.#fetching.get(from);
     switch (body.type) {
-      case 'held':
-        return peer && this.#onHeld(peer, body);
+      case 'kept':
+        return peer && this.#onKept(peer, body);
       case 'copies':
         return peer && this.#onCopies(peer, body);
       case 'checksums':
@@ -410,23 +410,23 @@ export class AlertExchange {
       const isSmall = news.size <= PACKET_RECORDS;
       for (const [fingerprint, times] of news) {
         if (left-- <= 0) break;
-        const held = this.#deps.alertsOf(tenant)?.peers.copyOf(fingerprint);
-        if (held !== undefined) records.push({ fingerprint, ...recordOf(statedOf(held.alert), now) });
-        if (times > 1 && isSmall && held !== undefined) news.set(fingerprint, times - 1);
+        const kept = this.#deps.alertsOf(tenant)?.peers.copyOf(fingerprint);
+        if (kept !== undefined) records.push({ fingerprint, ...recordOf(statedOf(kept.alert), now) });
+        if (times > 1 && isSmall && kept !== undefined) news.set(fingerprint, times - 1);
         else news.delete(fingerprint);
       }
       if (news.size === 0) this.#news.delete(tenant);
       tenants.push({ tenant, records });
     }
     for (const peer of this.#peers.keys())
-      this.#send(peer, { type: 'held', answerTo: NOBODY_ASKED, answered: 0, tenants });
+      this.#send(peer, { type: 'kept', answerTo: NOBODY_ASKED, answered: 0, tenants });
     if (this.#news.size > 0)
       this.#cancelNews = this.#deps.timers.after(ANNOUNCE_MS, () => this.#announceNews());
   }
 
   // ---- what others hold -------------------------------------------------------------------------------
 
-  #onHeld(peer: Peer, { answerTo, answered, tenants }: AlertMessageBody & { readonly type: 'held' }): void {
+  #onKept(peer: Peer, { answerTo, answered, tenants }: AlertMessageBody & { readonly type: 'kept' }): void {
     const count = tenants.reduce((sum, { records }) => sum + records.length, 0);
     const endAskedAt = this.#ending.askedAt(answerTo);
     const askedAt = endAskedAt ?? peer.questions.askedAt(answerTo);
@@ -499,15 +499,15 @@ export class AlertExchange {
   #need(tenant: Tenant, record: AlertRecord, now: number): 'copy' | 'end' | undefined {
     const alerts = this.#deps.alertsOf(tenant);
     if (alerts === undefined) return undefined;
-    const held = alerts.peers.copyOf(record.fingerprint);
+    const kept = alerts.peers.copyOf(record.fingerprint);
     // People may not know yet that the alert has ended. Without the ended alert, this replica would only
     // notify of the others in the group, and nobody would report the end.
-    if (held === undefined && this.#isStarting) return 'copy';
-    const need = missingFrom(held?.alert, record, now);
+    if (kept === undefined && this.#isStarting) return 'copy';
+    const need = missingFrom(kept?.alert, record, now);
     const isEndAssumed =
-      held !== undefined && alerts.peers.isGuess(held) && !record.isOver && record.leftMs > 0;
+      kept !== undefined && alerts.peers.isGuess(kept) && !record.isOver && record.leftMs > 0;
     if (need === 'copy' || (need === undefined && !isEndAssumed)) return need;
-    return held !== undefined && alerts.peers.hasStoppedSender(held) ? 'copy' : 'end';
+    return kept !== undefined && alerts.peers.hasStoppedSender(kept) ? 'copy' : 'end';
   }
 
   #onCopies(
@@ -562,30 +562,30 @@ export class AlertExchange {
       }
     }
     const tenants = [...byTenant].map(([tenant, records]) => ({ tenant, records }));
-    return { type: 'held', answerTo, answered, tenants };
+    return { type: 'kept', answerTo, answered, tenants };
   }
 
   #answerRecords(answerTo: number, tenant: Tenant, fingerprints: readonly Fingerprint[]): AlertMessageBody {
     const now = this.#deps.clock.wall();
     const alerts = this.#deps.alertsOf(tenant);
     const records = fingerprints.flatMap((fingerprint) => {
-      const held = alerts?.peers.copyOf(fingerprint);
-      return held === undefined || alerts?.peers.isGuess(held) === true
+      const kept = alerts?.peers.copyOf(fingerprint);
+      return kept === undefined || alerts?.peers.isGuess(kept) === true
         ? []
-        : [{ fingerprint, ...recordOf(held.alert, now) }];
+        : [{ fingerprint, ...recordOf(kept.alert, now) }];
     });
-    return { type: 'held', answerTo, answered: 0, tenants: [{ tenant, records }] };
+    return { type: 'kept', answerTo, answered: 0, tenants: [{ tenant, records }] };
   }
 
   #answerCopies(answerTo: number, tenant: Tenant, fingerprints: readonly Fingerprint[]): AlertMessageBody {
     const now = this.#deps.clock.wall();
-    const held = this.#deps.alertsOf(tenant);
+    const kept = this.#deps.alertsOf(tenant);
     const alerts: Uint8Array[] = [];
     let bytes = 0;
     let answered = 0;
     for (const fingerprint of fingerprints) {
-      const copy = held?.peers.copyOf(fingerprint);
-      const offer = copy && held?.peers.offerOf(copy);
+      const copy = kept?.peers.copyOf(fingerprint);
+      const offer = copy && kept?.peers.offerOf(copy);
       const encoded = offer && encodeCopy(offer, now);
       const length = encoded?.length ?? 0;
       if (alerts.length > 0 && bytes + length > COPIES_BYTES) break;

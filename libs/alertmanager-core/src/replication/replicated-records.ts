@@ -95,10 +95,10 @@ export class ReplicatedRecords {
     const ofKind = this.#kind(kind);
     const { versions, listeners } = ofKind;
     const get = (key: string): T | undefined => {
-      const held = versions.get(key);
-      if (held?.value === undefined || this.#isExpired(held)) return undefined;
-      held.isValid ??= isValue(held.value);
-      return held.isValid ? (held.value as T) : undefined;
+      const kept = versions.get(key);
+      if (kept?.value === undefined || this.#isExpired(kept)) return undefined;
+      kept.isValid ??= isValue(kept.value);
+      return kept.isValid ? (kept.value as T) : undefined;
     };
     return {
       get size(): number {
@@ -145,22 +145,22 @@ export class ReplicatedRecords {
   /** Removes expired records from memory. */
   collectGarbage(): void {
     for (const kind of this.#kinds.values())
-      for (const [key, held] of kind.versions) {
-        if (!this.#isExpired(held)) continue;
+      for (const [key, kept] of kind.versions) {
+        if (!this.#isExpired(kept)) continue;
         kind.versions.delete(key);
-        kind.chars -= held.chars;
+        kind.chars -= kept.chars;
       }
   }
 
   #write(kind: string, key: string, json: string, expiresAtMs: WallMs): Promise<void> {
     const { clock, cluster, random, timers } = this.#deps;
-    const held = this.#kind(kind).versions.get(key);
+    const kept = this.#kind(kind).versions.get(key);
     // Random nanoseconds decide between replicas that write in the same millisecond.
     const updatedAt = addMs(
-      laterOf(instantOf(clock.wall()), held?.updatedAt),
+      laterOf(instantOf(clock.wall()), kept?.updatedAt),
       (1 + random.below(999_999)) / 1e6,
     );
-    const expiresAt = laterOf(instantOf(Math.ceil(expiresAtMs)), held?.expiresAt);
+    const expiresAt = laterOf(instantOf(Math.ceil(expiresAtMs)), kept?.expiresAt);
     const entry = encodeRecordEntry({ kind, key, json, updatedAt, expiresAt });
     if (entry.bytes.length > RECORD_BYTES_MAX)
       throw new AppError(
@@ -180,13 +180,13 @@ export class ReplicatedRecords {
     if (read === undefined) return false;
     const [{ kind, key }, version] = read;
     const { versions, listeners } = this.#kind(kind);
-    const held = versions.get(key);
-    if (held !== undefined && compareInstants(version.updatedAt, held.updatedAt) <= 0) return false;
+    const kept = versions.get(key);
+    if (kept !== undefined && compareInstants(version.updatedAt, kept.updatedAt) <= 0) return false;
     if (version.value === undefined)
       version.formerAuthor =
-        (held?.value as { createdBy?: unknown } | undefined)?.createdBy ?? held?.formerAuthor;
+        (kept?.value as { createdBy?: unknown } | undefined)?.createdBy ?? kept?.formerAuthor;
     versions.set(key, version);
-    this.#kind(kind).chars += version.chars - (held?.chars ?? 0);
+    this.#kind(kind).chars += version.chars - (kept?.chars ?? 0);
     for (const listener of listeners) listener(key);
     return true;
   }

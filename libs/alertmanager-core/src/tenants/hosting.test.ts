@@ -189,7 +189,7 @@ describe.each([
   { isKept: true, does: 'sends it if the tenant is still here' },
   { isKept: false, does: 'drops it if the tenant has left' },
 ])('a replica that has paused waits for the confirmation, and then $does', ({ isKept }) => {
-  async function expectHeld(
+  async function expectWaiting(
     { alertmanager, setRunning }: Awaited<ReturnType<typeof started>>,
     confirm: () => void,
     sent: number,
@@ -207,7 +207,7 @@ describe.each([
     await replica.post(['a']);
     const confirm = replica.hosting.doubt();
     await replica.alertmanager.pause(2 * MINUTE);
-    await expectHeld(replica, confirm, 0);
+    await expectWaiting(replica, confirm, 0);
   });
 
   it('for an overdue notification', async () => {
@@ -223,7 +223,7 @@ describe.each([
     };
     await replica.post(['a']);
     await alertmanager.run(21 * SECOND);
-    await expectHeld(replica, () => confirm?.(), 2);
+    await expectWaiting(replica, () => confirm?.(), 2);
     expect(alertmanager.meter.value(alertmanagerMetrics.overdue)).toBe(isKept ? 1 : 0);
   });
 
@@ -238,7 +238,7 @@ describe.each([
     await replica.alertmanager.run(11 * SECOND);
     const confirm = replica.hosting.doubt();
     await replica.alertmanager.pause(2 * MINUTE);
-    await expectHeld(replica, confirm, 10);
+    await expectWaiting(replica, confirm, 10);
   });
 
   it('for the resend of a dead letter', async () => {
@@ -258,7 +258,7 @@ describe.each([
       headers: { 'content-type': 'application/json' },
       body: Uint8Array.from(JSON.stringify({ id: letter?.id }), (char) => char.charCodeAt(0)),
     });
-    await expectHeld(replica, confirm, 1);
+    await expectWaiting(replica, confirm, 1);
   });
 });
 

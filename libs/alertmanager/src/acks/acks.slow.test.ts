@@ -81,14 +81,16 @@ describe('an acknowledgement', () => {
     await onCall.json('DELETE', `${ACKS}/${ack.id}`);
     await onCall.runToMinute(100);
     expect(onCall.messages).toEqual([FIRST, '92:00 team: repeat interval elapsed']);
-    expect(onCall.decisions('deduplicated').filter(({ heldBy }) => heldBy !== undefined)).toHaveLength(6);
+    expect(
+      onCall.decisions('deduplicated').filter(({ acknowledgedBy }) => acknowledgedBy !== undefined),
+    ).toHaveLength(6);
     expect(
       onCall.decisions('acknowledgement-changed').filter(({ change }) => change === 'created'),
     ).toHaveLength(2);
     await expect(onCall.json('DELETE', `${ACKS}/${ack.id}`)).rejects.toThrow('404 there is no ack');
   });
 
-  it('is explained with its held repeats and the next flush, also after a restart', async () => {
+  it('is explained with its skipped repeats and the next flush, also after a restart', async () => {
     const onCall = await paged();
     const { until } = await onCall.acknowledge({ note: 'rolling back', duration: '5h' });
     await onCall.runToMinute(200);
@@ -105,7 +107,7 @@ describe('an acknowledgement', () => {
     });
     const texts = story.map(({ text }) => text);
     expect(texts).toContain(`acknowledged by nina until ${until} (rolling back)`);
-    expect(texts).toContain(`repeat to team by webhook held back: acknowledged by nina until ${until}`);
+    expect(texts).toContain(`repeat to team by webhook skipped: acknowledged by nina until ${until}`);
   });
 
   it('shows in the row of its problem, the count and the tiles, until an alert joins or it expires', async () => {

@@ -114,7 +114,7 @@ export class Acks {
         what: 'acknowledgements',
         max: ACKS_MAX,
         used: this.#indexed.size,
-        held: own().length,
+        owned: own().length,
       });
     const now = Math.floor(clock.wall());
     const ack: Ack = {
@@ -132,7 +132,7 @@ export class Acks {
     this.#deps.requireMemory({
       kind: 'acknowledgements',
       bytes: bytesOfAck(ack),
-      heldByAuthor: () =>
+      usedByAuthor: () =>
         own().reduce(
           (sum, each) => sum + bytesOfAck(each),
           bytesOfRecords(this.#table.deletedOf(ack.createdBy), 0),

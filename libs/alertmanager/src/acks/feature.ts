@@ -16,7 +16,7 @@ import { AckLinks, usesAckLinks } from './ack-links.ts';
 import { Acks } from './acks.ts';
 import { EpisodeMarks } from './episode-marks.ts';
 import { ExtraFlushes } from './extra-flushes.ts';
-import { keepHeldEntries } from './held-entries.ts';
+import { keepEntriesOfAcks } from './kept-entries.ts';
 import { isOpen } from './open-alerts.ts';
 import { ackStates } from './tenant-acks.ts';
 
@@ -83,7 +83,7 @@ export const acks = ({ deadLettersOf }: Deps): Feature => ({
           const ended = seen.length === 0 ? seen : seen.filter((alert) => !isEndDelayed(alert));
           episodes.onEndsSeen(ended);
           if (all.isEmpty) return;
-          keepHeldEntries(tenant, { acks: all, deadLetters: deadLettersOf(tenant) }, context);
+          keepEntriesOfAcks(tenant, { acks: all, deadLetters: deadLettersOf(tenant) }, context);
           all.endWith(ended);
         },
         flushed: ({ group }) => !group.isGone && extraFlushes.plan(group),

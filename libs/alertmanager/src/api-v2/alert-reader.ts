@@ -16,7 +16,7 @@
  */
 import { prepareAnnotations, prepareLabels } from '@tocsin/alerting';
 import {
-  heldText,
+  keptText,
   type AlertTexts,
   type AlertmanagerSettings,
   type KnownText,
@@ -132,18 +132,18 @@ export class AlertReader {
   #read(text: string): KnownText {
     const labels = prepareLabels(labelSetOf('labels', text), this.#mode).share();
     return {
-      text: heldText(text, labels),
+      text: keptText(text, labels),
       labels,
       annotationsText: '',
       annotations: LabelSet.empty,
-      held: undefined,
+      kept: undefined,
     };
   }
 
   #readAnnotations(known: KnownText, text: string): void {
     const annotations = text === '' ? LabelSet.empty : labelSetOf('annotations', text);
     known.annotations = prepareAnnotations(annotations, this.#mode).compact();
-    known.annotationsText = heldText(text, known.annotations);
+    known.annotationsText = keptText(text, known.annotations);
   }
 }
 

@@ -78,11 +78,11 @@ export function getAlerts(request: HttpRequest, tenant: TenantAlertmanager): Htt
   const isLive = liveTest(matchers, now);
   const { dispatcher } = tenant;
   return okJson(
-    jsonList(tenant.alerts.candidates(matchers), timers, (held) => {
-      const { alert } = held;
+    jsonList(tenant.alerts.candidates(matchers), timers, (kept) => {
+      const { alert } = kept;
       if (!isLive(alert) || !isInScope(request.scope, alert.labels)) return undefined;
-      if (held.receivers?.key !== dispatcher.identity) held.receivers = dispatcher.receiversOf(alert);
-      const names = held.receivers.names;
+      if (kept.receivers?.key !== dispatcher.identity) kept.receivers = dispatcher.receiversOf(alert);
+      const names = kept.receivers.names;
       if (receivers.isGiven && !names.some(isReceiver)) return undefined;
       const status = statusOf(tenant, alert, NOT_MUTED, now);
       return passes(status) ? alertJson(alert, status, names) : undefined;

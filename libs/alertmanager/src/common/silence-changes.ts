@@ -89,7 +89,7 @@ export function checkSilence(
       tenant.requireMemory({
         kind: 'silences',
         bytes: added.reduce((sum, each) => sum + growthOf(call, each), bytes),
-        heldByAuthor: () => bytesHeldBy(wish.createdBy, silences.entries()),
+        usedByAuthor: () => bytesUsedBy(wish.createdBy, silences.entries()),
       });
     return change;
   } catch (error) {
@@ -105,12 +105,12 @@ export function requireShareOfSilences(
   wanted: number,
 ): void {
   if (limits.silences === 0) return;
-  const held = [...log.silences.entries()].filter(({ createdBy }) => createdBy === author).length;
+  const owned = [...log.silences.entries()].filter(({ createdBy }) => createdBy === author).length;
   const what = 'silences (expired ones and future occurrences included)';
-  requireShareOfQuota({ what, max: limits.silences, used: log.silences.size, held, wanted });
+  requireShareOfQuota({ what, max: limits.silences, used: log.silences.size, owned, wanted });
 }
 
-function bytesHeldBy(author: string, silences: Iterable<Silence>): number {
+function bytesUsedBy(author: string, silences: Iterable<Silence>): number {
   let bytes = 0;
   for (const silence of silences) if (silence.createdBy === author) bytes += bytesOfSilence(silence);
   return bytes;

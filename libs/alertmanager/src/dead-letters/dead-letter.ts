@@ -50,14 +50,14 @@ export interface Letter {
 export const letterAlertsMax = 100;
 export const LETTER_KEPT_MS: number = 7 * 24 * 3_600_000;
 
-/** `entry` is the current log entry. `isHeld` returns whether an alert is still in the group. */
+/** `entry` is the current log entry. `isKept` returns whether an alert is still in the group. */
 export function fateOf(
   letter: Letter,
   entry: Pick<NflogEntry, 'at' | 'firing' | 'resolved'> | undefined,
-  isHeld: (alert: AlertHash) => boolean,
+  isKept: (alert: AlertHash) => boolean,
 ): 'delivered' | 'open' | 'ended' {
   if (entry !== undefined && wasDelivered(letter, entry)) return 'delivered';
-  return letter.news.some(isHeld) ? 'open' : 'ended';
+  return letter.news.some(isKept) ? 'open' : 'ended';
 }
 
 function wasDelivered(

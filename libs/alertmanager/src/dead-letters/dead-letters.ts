@@ -104,10 +104,10 @@ export class DeadLetters {
   settle({ key, alerts }: Pick<Group, 'key' | 'alerts'>): void {
     const open = this.#of(key);
     if (open.length === 0) return;
-    const held = new Set([...alerts.values()].map(({ labels }) => labels.hash));
+    const present = new Set([...alerts.values()].map(({ labels }) => labels.hash));
     this.#keep(
       key,
-      open.filter((kept) => this.#isOpen(kept, (alert) => held.has(alert))),
+      open.filter((kept) => this.#isOpen(kept, (alert) => present.has(alert))),
     );
   }
 
@@ -117,12 +117,12 @@ export class DeadLetters {
     for (const key of this.#open.keys()) this.settle(byKey.get(key) ?? { key, alerts: new Map() });
   }
 
-  #isOpen(kept: Kept, isHeld: (alert: AlertHash) => boolean): boolean {
+  #isOpen(kept: Kept, isKept: (alert: AlertHash) => boolean): boolean {
     const { letter } = kept;
     const fate = fateOf(
       letter,
       this.#deps.log.nflog.get(letter.groupKey, letter.loggedAs ?? letter.receiver),
-      isHeld,
+      isKept,
     );
     if (fate === 'delivered') this.#write(kept, true);
     if (fate === 'ended' && letter.state === 'waiting') {

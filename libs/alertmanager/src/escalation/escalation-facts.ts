@@ -53,9 +53,9 @@ function factsOf(
       at,
     );
   }
-  if (isAcknowledged) return facts('held', `Does not escalate to ${to} while it is acknowledged.`);
+  if (isAcknowledged) return facts('paused', `Does not escalate to ${to} while it is acknowledged.`);
   if (suppressionAt(tenant, group.route, target.labels, now) !== undefined)
-    return facts('held', `Does not escalate to ${to} while it is suppressed.`);
+    return facts('paused', `Does not escalate to ${to} while it is suppressed.`);
   if (dueAt === undefined)
     return facts(
       'waiting',

@@ -14,7 +14,7 @@ import { duration } from '../common/words.ts';
 import {
   failedWords,
   firingWords,
-  heldWords,
+  suppressedWords,
   isFailure,
   notNotified,
   partlyWords,
@@ -70,11 +70,11 @@ function answerFiring(about: Case, entry: NflogEntry): Answer {
     (event) => event.at > msOf(entry.at) && isFailure(event),
   );
   const failed = later === undefined ? '' : ` Since then: ${failedWords(events, later)}.`;
-  const held =
+  const suppressed =
     suppression === undefined
       ? ''
       : ` It is now ${suppressionWords(tenant, group.route, suppression, now)}, so no reminders are sent.`;
-  return { verdict: 'notified', text: `${notifiedWords(about, entry)}.${failed}${held}` };
+  return { verdict: 'notified', text: `${notifiedWords(about, entry)}.${failed}${suppressed}` };
 }
 
 /** `Notified team by webhook at … (first notification), delivered on attempt 1`. */
@@ -140,14 +140,14 @@ function waitingWords({ group, events, now, turnWaitMs, tenant }: Case): string 
     const why = wait === undefined ? 'is being sent' : `waits because ${destinationWords[wait]}`;
     return `the message of ${iso(flushingSince)} ${why}`;
   }
-  const held = latest(
+  const suppressed = latest(
     events,
     ['silenced', 'inhibited', 'muted'],
     (event) => lastFlushAt !== undefined && event.at >= lastFlushAt,
   );
   const next = `the next check is at ${iso(nextFlushAt)}`;
-  if (held !== undefined)
-    return `at the last check, ${iso(held.at)}, it was ${heldWords(tenant, held)}; this is no longer the case, and ${next}`;
+  if (suppressed !== undefined)
+    return `at the last check, ${iso(suppressed.at)}, it was ${suppressedWords(tenant, suppressed)}; this is no longer the case, and ${next}`;
   if (lastFlushAt === undefined) {
     const made = latest(events, ['group-created']);
     return made?.decision.flushAt === nextFlushAt && nextFlushAt - made.at === route.groupWaitMs
@@ -176,7 +176,7 @@ function answerResolved(about: Case): Answer {
   }
   const notified = notifiedWords(about, entry);
   if (!integration.sendResolved) return notWanted(notified, ended);
-  const held =
+  const suppressed =
     suppression === undefined ? '' : ` It is ${suppressionWords(tenant, group.route, suppression, now)}.`;
   const until = tenant.hooks.delayedEnds(group, now)?.get(alert.labels.fingerprint);
   const undelayed =
@@ -189,7 +189,7 @@ function answerResolved(about: Case): Answer {
   const failed = failure === undefined ? '' : ` ${failure.text}`;
   return {
     verdict: failure?.verdict ?? 'waiting',
-    text: `${notified}; not notified yet that it resolved at ${ended}: ${next}.${held}${failed}`,
+    text: `${notified}; not notified yet that it resolved at ${ended}: ${next}.${suppressed}${failed}`,
   };
 }
 

@@ -1,6 +1,13 @@
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import { iso, type DecisionEvent, type ReceiverRef } from '@tocsin/model';
-import { failedWords, firingWords, heldWords, partlyWords, sentWords, type Answer } from './answer-words.ts';
+import {
+  failedWords,
+  firingWords,
+  suppressedWords,
+  partlyWords,
+  sentWords,
+  type Answer,
+} from './answer-words.ts';
 import { isEvent, latest, sendsResolved, type EventOf } from './history.ts';
 import { deliveredWords, named } from './words.ts';
 
@@ -59,7 +66,7 @@ export function answerThen(about: PastCase): Answer {
     case 'muted':
       return {
         verdict: 'suppressed',
-        text: `${head}: at the check of ${iso(last.at)} it was ${heldWords(tenant, { ...last, decision })}.`,
+        text: `${head}: at the check of ${iso(last.at)} it was ${suppressedWords(tenant, { ...last, decision })}.`,
       };
   }
 }

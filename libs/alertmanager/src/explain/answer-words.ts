@@ -55,7 +55,7 @@ export function partlyWords(events: readonly DecisionEvent[], hash: string): str
   return last?.decision.type === 'attempted' ? 'Partly notified: only some recipients have it;' : undefined;
 }
 
-export function heldWords(
+export function suppressedWords(
   tenant: TenantAlertmanager,
   { decision }: EventOf<'silenced' | 'inhibited' | 'muted'>,
 ): string {

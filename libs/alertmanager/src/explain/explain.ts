@@ -28,7 +28,7 @@ import { historyOf, isEvent, latest, ofIntegration, historyItems, type EventOf }
 import { receiverFacts } from './receiver-facts.ts';
 import { inhibitionOf, silenceFacts, silencesOf, silenceItems } from './silence-facts.ts';
 import { withNamedInhibitors, withStoredDecisions } from './stored-history.ts';
-import { isHeld, silentSenderOf, summaryOf, type IntegrationAnswer } from './summary.ts';
+import { isHeldNow, silentSenderOf, summaryOf, type IntegrationAnswer } from './summary.ts';
 import { instantOfRequest, targetOf } from './target.ts';
 
 interface ExplainDeps {
@@ -146,7 +146,7 @@ function alertFacts(context: ExplainContext): AlertFacts {
     labels: labels.toObject(),
     urgency,
     source: null,
-    isHeldInOutage: isHeld(context),
+    isHeldInOutage: isHeldNow(context),
     ...(silentSender && { silentSender }),
   };
   if (alert !== undefined && !isPast) {

@@ -115,7 +115,8 @@ export function historyItems(
       const text = wordsOf(tenant, event, story.hash);
       const { decision, lastAt = event.at, replica, times = 1, traceId } = event;
       const type = itemTypeOf(event);
-      const receiver = 'receiver' in decision && type !== 'repeat-held' ? decision.receiver.groupName : null;
+      const receiver =
+        'receiver' in decision && type !== 'repeat-acknowledged' ? decision.receiver.groupName : null;
       const change = decision.type === 'alert-received' ? decision.change : null;
       return { at, replica, type, text, receiver, change, times, lastAt: iso(lastAt), traceId };
     });
@@ -139,13 +140,13 @@ export function historyItems(
 }
 
 const itemTypeOf = ({ decision }: DecisionEvent): string =>
-  'heldBy' in decision ? 'repeat-held' : decision.type;
+  'acknowledgedBy' in decision ? 'repeat-acknowledged' : decision.type;
 
 const isRepeating = (type: string): boolean =>
   [
     'flush-due',
     'deduplicated',
-    'repeat-held',
+    'repeat-acknowledged',
     'resolve-delayed',
     'silenced',
     'inhibited',
@@ -200,8 +201,8 @@ function wordsOf(tenant: TenantAlertmanager, { decision, replica }: DecisionEven
         ? `acknowledged ${ackWords(decision)}`
         : `the acknowledgement by ${decision.createdBy} was withdrawn`;
     case 'deduplicated':
-      if (decision.heldBy !== undefined)
-        return `repeat to ${named(decision.receiver)} held back: acknowledged ${ackWords(decision.heldBy)}`;
+      if (decision.acknowledgedBy !== undefined)
+        return `repeat to ${named(decision.receiver)} skipped: acknowledged ${ackWords(decision.acknowledgedBy)}`;
       return `${named(decision.receiver)}: nothing to send${entryWords(decision.entry, replica)}`;
     case 'attempted':
       return `${named(decision.receiver)}: attempt ${decision.attempt} (${decision.reason}) ${attemptWords(decision)}, ${Math.round(decision.latencyMs)} ms`;
@@ -214,7 +215,7 @@ function wordsOf(tenant: TenantAlertmanager, { decision, replica }: DecisionEven
     case 'resolved-not-sent':
       return unsentEndWords(decision.receiver);
     case 'resolve-delayed':
-      return `the message "resolved" is held back, in case the alert fires again within ${duration(decision.delayMs)} (resolve_delay)`;
+      return `the message "resolved" is delayed, in case the alert fires again within ${duration(decision.delayMs)} (resolve_delay)`;
     case 'flush-ended-early':
       return `the check of ${groupWords(decision.groupKey)} ended early: ${decision.error}`;
     case 'notified-elsewhere': {

@@ -114,14 +114,15 @@ export function nextOf(
   const suppression = suppressionAt(tenant, route, labels, at, flushAt);
   if (suppression !== undefined)
     return notSent(`: ${suppressionWords(tenant, route, suppression, flushAt, at)}`);
-  if (!isResolved) return notSent(answer.isHeld === true ? ': it is acknowledged' : ': nothing new');
+  if (!isResolved)
+    return notSent(answer.isRepeatAcknowledged === true ? ': it is acknowledged' : ': nothing new');
   if (!integration.sendResolved) return notSent(': send_resolved is false');
   if (delayed.includes(labels.hash)) return notSent(' because of resolve_delay');
   if (isListed(entry?.resolved ?? [], labels.hash)) return notSent(': it was already notified of the end');
   if (group.collected?.fingerprints.has(labels.fingerprint) === true)
     return quiet(`${head} ${receiver} only gets the end after a message that the alert was firing.`);
   return notSent(
-    answer.isEndHeld === true
+    answer.isEndWithheld === true
       ? ': other alerts keep the incident open'
       : ': nobody was notified that it was firing',
   );

@@ -170,8 +170,8 @@ function answerOfEnded({ target, isPast, at }: ExplainContext, isKnown: boolean)
 function routesIfItFiredNow({ tenant, routing, target, now }: ExplainContext): readonly string[] {
   return routing.matched.map((route) => {
     const by = suppressionAt(tenant, route, target.labels, now);
-    const held = by === undefined ? '' : `, but it is ${suppressionWords(tenant, route, by, now)}`;
-    return `If it fired now, it would be routed to ${route.receiver}${held}.`;
+    const suppressed = by === undefined ? '' : `, but it is ${suppressionWords(tenant, route, by, now)}`;
+    return `If it fired now, it would be routed to ${route.receiver}${suppressed}.`;
   });
 }
 
@@ -197,11 +197,11 @@ function earlierWords(
   ];
 }
 
-export const isHeld = ({ target: { alert }, isPast, now }: ExplainContext): boolean =>
+export const isHeldNow = ({ target: { alert }, isPast, now }: ExplainContext): boolean =>
   !isPast && alert !== undefined && !isResolvedAt(alert, now) && isHeldInOutage(alert);
 
 function outageWords(context: ExplainContext): readonly string[] {
-  if (!isHeld(context)) return [];
+  if (!isHeldNow(context)) return [];
   return ['The alert is held because its data source has an outage, so the problem itself may be over.'];
 }
 
@@ -253,7 +253,7 @@ function dampingWords({ history: { events }, isPast, target }: ExplainContext): 
     ({ decision }) =>
       decision.groupKey === groupKey && decision.resolved?.includes(target.labels.hash) === true,
   );
-  const head = `At the check of ${iso(delayed.at)} it had ended, but resolve_delay ${duration(delayMs)} held back the message "resolved"`;
+  const head = `At the check of ${iso(delayed.at)} it had ended, but resolve_delay ${duration(delayMs)} delayed the message "resolved"`;
   const again = sent === undefined ? later[refired] : undefined;
   if (again !== undefined) return [`${head}, and it fired again at ${iso(again.at)}.`];
   // The answer itself explains an end that still waits.

@@ -50,7 +50,7 @@ export async function targetOf(
 ): Promise<Target> {
   const mode = tenant.parts.settings.matcherMode;
   if (fingerprint !== undefined) return byFingerprint(tenant, fingerprint);
-  if (labels.length > 0) return held(tenant, labelsOf(labels, mode));
+  if (labels.length > 0) return targetWith(tenant, labelsOf(labels, mode));
   const matchers = parseFilter(filter, mode);
   if (matchers.length === 0) {
     throw AppError.invalid(
@@ -66,7 +66,7 @@ export async function targetOf(
   return { ...first, matches: { total: found.length, fingerprints } };
 }
 
-const held = (tenant: TenantAlertmanager, labels: LabelSet): Target => ({
+const targetWith = (tenant: TenantAlertmanager, labels: LabelSet): Target => ({
   labels,
   alert: tenant.alerts.get(labels.fingerprint),
 });
@@ -155,7 +155,7 @@ async function byFilter(
   const recent = [...receivedLabels(tenant).values()].filter(isWanted);
   const gone =
     recent.length > 0
-      ? recent.map((labels) => held(tenant, labels))
+      ? recent.map((labels) => targetWith(tenant, labels))
       : (await endedAlerts(tenant, undefined, matchers)).filter(({ labels }) => isWanted(labels));
   return gone.toReversed();
 }

@@ -259,11 +259,11 @@ describe('an alert whose end is delayed', () => {
     );
     expect(summary.at(-1)).toContain('would not send to team by webhook because of resolve_delay');
     expect(story.at(-1)?.text).toBe(
-      'the message "resolved" is held back, in case the alert fires again within 10m (resolve_delay)',
+      'the message "resolved" is delayed, in case the alert fires again within 10m (resolve_delay)',
     );
     await play(onCall, '+a@8', 9);
     expect((await why()).summary.join('\n')).toContain(
-      `held back the message "resolved", and it fired again at ${at(8)}.`,
+      `delayed the message "resolved", and it fired again at ${at(8)}.`,
     );
   });
 });

@@ -77,7 +77,7 @@ export function withinWork(matchers: readonly Matcher[]): readonly Matcher[] {
       }
       throw new AppError(
         'limit',
-        `${matcher.toString()} needs too much work for the alerts held here; use a simpler regular expression`,
+        `${matcher.toString()} needs too much work for the alerts in memory; use a simpler regular expression`,
       );
     };
     return { name, type, value, regex, matches, toString: () => matcher.toString() };

@@ -113,7 +113,7 @@ export class EpisodeHistory {
   }
 
   /** Returns the episode of an alert that is still in memory. */
-  ofHeld(alert: Alert, now: WallMs): Episode {
+  ofCurrent(alert: Alert, now: WallMs): Episode {
     return { ...episodeOf(alert, now), receivedAt: this.#receivedAt.get(alert.labels.fingerprint) };
   }
 
@@ -178,7 +178,7 @@ export class EpisodeHistory {
   }
 
   #add(alert: Alert, now: WallMs): void {
-    const { endsAt, fingerprint, labels, receivedAt, startsAt } = this.ofHeld(alert, now);
+    const { endsAt, fingerprint, labels, receivedAt, startsAt } = this.ofCurrent(alert, now);
     this.#receivedAt.delete(fingerprint);
     const annotations = this.#annotationsText(alert, now);
     const details = [

@@ -161,14 +161,17 @@ describe('episodes', () => {
       await acknowledge(alertmanager, 'Late');
       await alertmanager.run(MINUTE);
     }
-    const [held] = (await pageOf(alertmanager, 'details=true')).episodes;
-    expect(held).toMatchObject({ receivedAt, acknowledgedAt, endsAt: null });
-    expect(held?.annotations).toEqual({ ...annotations, log: expect.stringMatching(/^(?:🔥){100,200}…$/u) });
+    const [current] = (await pageOf(alertmanager, 'details=true')).episodes;
+    expect(current).toMatchObject({ receivedAt, acknowledgedAt, endsAt: null });
+    expect(current?.annotations).toEqual({
+      ...annotations,
+      log: expect.stringMatching(/^(?:🔥){100,200}…$/u),
+    });
     await alertmanager.run(HOUR);
     await alertmanager.crash(MINUTE);
     await fire(alertmanager, 'Late', 1);
     const [next, stored] = (await pageOf(alertmanager, 'details=true')).episodes;
-    expect(stored).toEqual({ ...held, endsAt: expect.any(String), flaps: 1 });
+    expect(stored).toEqual({ ...current, endsAt: expect.any(String), flaps: 1 });
     expect([next?.receivedAt, next?.acknowledgedAt]).toEqual([undefined, undefined]);
   });
 

@@ -47,17 +47,19 @@ export async function ownEpisodes(
   const history = histories.of(tenant)?.episodes;
   const now = parts.clock.wall();
   // Memory comes first, so that an alert that is deleted meanwhile is found in the store.
-  const held: Episode[] = [];
+  const current: Episode[] = [];
   const candidates =
     fingerprint === undefined ? alerts.candidates(matchers) : [{ alert: alerts.get(fingerprint) }];
   await inSlices(candidates, parts.timers, ({ alert }) => {
     if (alert === undefined || !matchesAll(matchers, alert.labels)) return;
-    const episode = history?.ofHeld(alert, now) ?? episodeOf(alert, now);
+    const episode = history?.ofCurrent(alert, now) ?? episodeOf(alert, now);
     if (episode.endsAt < from || episode.startsAt > to || isWanted?.(alert.labels) === false) return;
-    held.push(withAnnotations ? { ...episode, annotations: shortAnnotations(alert.annotations) } : episode);
+    current.push(
+      withAnnotations ? { ...episode, annotations: shortAnnotations(alert.annotations) } : episode,
+    );
   });
   const stored = (await history?.search({ ...search, limit })) ?? [];
-  return { episodes: [...held, ...stored], unreadBefore: stored[limit - 1]?.endsAt };
+  return { episodes: [...current, ...stored], unreadBefore: stored[limit - 1]?.endsAt };
 }
 
 /** Joins the copies that several replicas have of each episode. */

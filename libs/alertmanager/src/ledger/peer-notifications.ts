@@ -34,10 +34,10 @@ export class PeerNotifications {
       case 'waited-for-turn':
         return known !== undefined && decision.reason !== 'earlier-replicas-gone';
       case 'deduplicated': {
-        const { entry, heldBy, receiver } = decision;
+        const { entry, acknowledgedBy, receiver } = decision;
         const isKnown = (each: Notified): boolean =>
           each.entryAt === entry?.at && isSameReceiver(each.receiver, receiver);
-        return heldBy === undefined && known?.some(isKnown) === true;
+        return acknowledgedBy === undefined && known?.some(isKnown) === true;
       }
       default:
         this.forget(decision.groupKey);

@@ -50,8 +50,8 @@ export function repeatKey(decision: Decision): string {
     case 'notified-elsewhere':
       return JSON.stringify([decision.receiver, decision.entryAt]);
     case 'deduplicated': {
-      const { entry, heldBy, reason, receiver } = decision;
-      return `${receiver.groupName} ${receiver.integration} ${receiver.index} ${entry?.at} ${reason} ${heldBy?.id}`;
+      const { entry, acknowledgedBy, reason, receiver } = decision;
+      return `${receiver.groupName} ${receiver.integration} ${receiver.index} ${entry?.at} ${reason} ${acknowledgedBy?.id}`;
     }
     case 'attempted':
       return `${decision.notificationId} ${decision.status} ${decision.statusCode} ${decision.failure} ${decision.isPartial}`;

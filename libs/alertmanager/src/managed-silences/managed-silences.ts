@@ -91,11 +91,11 @@ export class ManagedSilences {
 
   /** Occurrences are never refused, so a recurring silence pays in advance for all that can be held at once. */
   #bytesOfRecurring(count: number, chars: number): number {
-    return bytesOfRecords(count, chars * this.occurrencesHeld);
+    return bytesOfRecords(count, chars * this.occurrencesKept);
   }
 
   /** The largest number of silences that a recurring silence has at one time, including the expired ones. */
-  get occurrencesHeld(): number {
+  get occurrencesKept(): number {
     return 3 + Math.ceil(this.#parts.settings.retentionMs / DAY_MS);
   }
 
@@ -152,7 +152,7 @@ export class ManagedSilences {
       this.#requireMemory({
         kind: 'recurring silences',
         bytes: this.#bytesOfRecurring(1, chars),
-        heldByAuthor: () => {
+        usedByAuthor: () => {
           const own = this.recurring().filter(({ createdBy }) => createdBy === recurring.createdBy);
           const deleted = this.#tables.recurring.deletedOf(recurring.createdBy);
           return this.#bytesOfRecurring(own.length + deleted, JSON.stringify(own).length);

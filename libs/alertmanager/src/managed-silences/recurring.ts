@@ -64,9 +64,9 @@ export async function saveRecurring(
 function requireShare(call: SilenceCall, author: string): void {
   const managed = managedSilencesOf(call.tenant);
   const all = managed.recurring();
-  const held = all.filter(({ createdBy }) => createdBy === author).length;
-  requireShareOfQuota({ what: 'recurring silences', max: RECURRING_MAX, used: all.length, held });
-  requireShareOfSilences(call, author, (held + 1) * managed.occurrencesHeld);
+  const owned = all.filter(({ createdBy }) => createdBy === author).length;
+  requireShareOfQuota({ what: 'recurring silences', max: RECURRING_MAX, used: all.length, owned });
+  requireShareOfSilences(call, author, (owned + 1) * managed.occurrencesKept);
 }
 
 export async function deleteRecurring(call: SilenceCall, id: string): Promise<void> {

@@ -24,7 +24,7 @@ export function previewTemplate({
   const { template, filter, receiver = tenant.configuration.route.receiver } = input.body;
   const { clock, settings } = tenant.parts;
   const now = clock.wall();
-  const alerts = filter === undefined ? [sample(now)] : held(tenant, filter);
+  const alerts = filter === undefined ? [sample(now)] : kept(tenant, filter);
   const shown = flushSnapshot(alerts.slice(0, ALERTS_MAX), now);
   const data = dataOf({ route: { receiver }, labels: LabelSet.empty }, shown, settings.externalUrl);
   const steps = stepsForAlerts(shown.map(({ alert }) => alert));
@@ -35,12 +35,12 @@ export function previewTemplate({
   return { text, alerts: shown.length };
 }
 
-function held({ alerts, parts }: TenantAlertmanager, filter: readonly string[]): readonly Alert[] {
+function kept({ alerts, parts }: TenantAlertmanager, filter: readonly string[]): readonly Alert[] {
   const matchers = parseFilter(filter, parts.settings.matcherMode);
   const found = alerts
     .candidates(matchers)
     .flatMap(({ alert }) => (matchesAll(matchers, alert.labels) ? alert : []));
-  if (found.length === 0) throw new AppError('not-found', 'no alert that is held here matches');
+  if (found.length === 0) throw new AppError('not-found', 'no alert in memory matches');
   return found;
 }
 

@@ -140,8 +140,8 @@ async function preview(question: Question, configuration: CheckedConfiguration):
   const { acksOf, at, labels, resolvesAt, startObserved, tenant, until } = question;
   const { clock, settings, timers } = tenant.parts;
   const { matched, tried } = explainRoutes(configuration.route, labels);
-  const held = tenant.alerts.get(labels.fingerprint);
-  const ack = held && acksOf(tenant).of(held);
+  const kept = tenant.alerts.get(labels.fingerprint);
+  const ack = kept && acksOf(tenant).of(kept);
   const acknowledgedUntil = ack && ack.createdAt <= at && at < ack.until ? ack.until : undefined;
   const inhibitor = await inhibitorOf(question, configuration);
   const silences = silencesOf(question);
@@ -174,7 +174,7 @@ async function preview(question: Question, configuration: CheckedConfiguration):
   const hasStopped = await world.runUntil(() => isOver() || isSpent(), knownUntil - world.clock.wall());
   const end = isOver() ? 'resolved' : hasStopped || knownUntil < until ? 'limit' : 'until';
   const alert = { ...posted, updatedAt: posted.startsAt, isTimeout: false };
-  const { annotations, generatorUrl } = held ?? alert;
+  const { annotations, generatorUrl } = kept ?? alert;
   return {
     labels: labels.toObject(),
     at: iso(at),
@@ -193,7 +193,7 @@ async function preview(question: Question, configuration: CheckedConfiguration):
       ...(lacksOccurrences(question) ? ['Recurring silences only count for the next 24 hours.'] : []),
       'Every notification is delivered at once.',
     ],
-    warnings: [...(held && !isResolvedAt(held, clock.wall()) ? [FIRES_ALREADY] : []), ...warnings],
+    warnings: [...(kept && !isResolvedAt(kept, clock.wall()) ? [FIRES_ALREADY] : []), ...warnings],
   };
 }
 

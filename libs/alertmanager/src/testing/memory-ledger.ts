@@ -1,16 +1,16 @@
 import { AppError, isWantedEntry, type AnyEntryQuery, type AppendOnlyStore } from '@tocsin/kernel';
 import type { EntryQuery, FoundEntry, LedgerKind, LedgerLines, StoredEntry, WallMs } from '@tocsin/kernel';
 
-type Held = StoredEntry<LedgerKind> & { readonly kind: LedgerKind };
+type Entry = StoredEntry<LedgerKind> & { readonly kind: LedgerKind };
 
 /** A ledger in memory that survives restarts of the alertmanager. It has no size limit. */
 export class MemoryLedger implements AppendOnlyStore<LedgerKind> {
   /** Oldest first. */
-  entries: Held[] = [];
+  entries: Entry[] = [];
   isUnreachable = false;
 
   /** The entries of all topics, oldest first. */
-  get batches(): readonly (Held & LedgerLines)[] {
+  get batches(): readonly (Entry & LedgerLines)[] {
     return this.entries.filter((entry) => 'lines' in entry);
   }
 

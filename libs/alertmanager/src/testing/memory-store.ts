@@ -16,8 +16,8 @@ export class MemoryStore implements StateStore {
     this.#check();
     for (const row of rows) {
       const id = `${kind}\n${row.tenant}\n${row.key}`;
-      const held = this.#rows.get(id);
-      if (held === undefined || isNewer(row, held)) this.#rows.set(id, row);
+      const kept = this.#rows.get(id);
+      if (kept === undefined || isNewer(row, kept)) this.#rows.set(id, row);
     }
   }
 
@@ -33,8 +33,8 @@ export class MemoryStore implements StateStore {
     this.#check();
     for (const row of rows) {
       const id = `${kind}\n${row.tenant}\n${row.key}`;
-      const held = this.#rows.get(id);
-      if (held !== undefined && !isNewer(held, row)) this.#rows.delete(id);
+      const kept = this.#rows.get(id);
+      if (kept !== undefined && !isNewer(kept, row)) this.#rows.delete(id);
     }
     return Promise.resolve();
   }

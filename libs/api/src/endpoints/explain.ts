@@ -205,8 +205,8 @@ const escalation = v.object({
   from: text,
   to: text,
   state: described(
-    word(['waiting', 'planned', 'held', 'overdue', 'escalated']),
-    'It is `waiting` until `from` was notified, and `held` while the alert is acknowledged or suppressed.',
+    word(['waiting', 'planned', 'paused', 'overdue', 'escalated']),
+    'It is `waiting` until `from` was notified, and `paused` while the alert is acknowledged or suppressed.',
   ),
   at: described(timeOrNull, 'It was delivered at this time, or else is due then.'),
   text,

@@ -64,7 +64,7 @@ const notification = v.object({
   resolved: count,
   fingerprints: described(texts, 'The first 1,000 alerts.'),
   alertNames: v.exactOptional(
-    described(texts, 'Given if the group has no name, and all its alerts are still held.'),
+    described(texts, 'Given if the group has no name, and all its alerts are still in memory.'),
   ),
   isHeartbeat: v.exactOptional(described(flag, 'It is known to contain only heartbeats, such as Watchdog.')),
   digestOf: described(v.nullable(count), 'The number of notifications in a digest, otherwise null.'),

@@ -12,7 +12,7 @@ const tenant = fc.constantFrom('', 'team-ä');
 const uint32 = fc.integer({ min: 0, max: 2 ** 32 - 1 });
 const body: fc.Arbitrary<AlertMessageBody> = fc.oneof(
   fc.record({
-    type: fc.constant('held' as const),
+    type: fc.constant('kept' as const),
     answerTo: id,
     answered: fc.nat(256),
     tenants: fc.array(

@@ -46,7 +46,7 @@ export interface TenantRecords {
  */
 export type AlertMessageBody =
   | {
-      readonly type: 'held';
+      readonly type: 'kept';
       readonly answerTo: number;
       /** How many of the requested ranges or alerts this answers, counted from the first. */
       readonly answered: number;
@@ -84,9 +84,9 @@ export const encodeAlertMessage = ({ body, time }: AlertMessage): Uint8Array =>
 
 function choiceOf(body: AlertMessageBody): PlainInit<ProtoAlertMessage['body']> {
   switch (body.type) {
-    case 'held': {
+    case 'kept': {
       const tenants = body.tenants.map(({ tenant, records }) => ({ tenant, records: packRecords(records) }));
-      return { case: 'held', value: { ...body, tenants } };
+      return { case: 'kept', value: { ...body, tenants } };
     }
     case 'ask-ranges':
       return { case: 'askRanges', value: { id: body.id, ranges: Uint8Array.from(body.ranges) } };
@@ -133,21 +133,21 @@ export function decodeAlertMessage(bytes: Uint8Array): AlertMessage | undefined 
   const { timeMs, body: choice } = decodePlain(AlertMessageSchema, bytes, limits);
   if (choice.case === undefined) return undefined;
   const body = bodyOf(choice);
-  for (const part of body.type === 'held' ? body.tenants : [body])
+  for (const part of body.type === 'kept' ? body.tenants : [body])
     if ('tenant' in part) checkCount(utf8Length(part.tenant), MAX_TENANT_BYTES, 'bytes in a tenant');
   return { time: timeMs, body };
 }
 
 function bodyOf(choice: Extract<Plain<ProtoAlertMessage['body']>, { case: string }>): AlertMessageBody {
   switch (choice.case) {
-    case 'held': {
+    case 'kept': {
       const bytes = choice.value.tenants.reduce((sum, { records }) => sum + records.length, 0);
       checkCount(bytes / RECORD_BYTES, MAX_RECORDS_READ, 'records');
       const tenants = choice.value.tenants.map(({ tenant, records }) => ({
         tenant,
         records: unpack(records, RECORD_BYTES, MAX_RECORDS_READ, 'records', readRecord),
       }));
-      return { type: 'held', ...choice.value, tenants };
+      return { type: 'kept', ...choice.value, tenants };
     }
     case 'askRanges': {
       const ranges = unpack(choice.value.ranges, 1, ALERT_RANGES, 'ranges', (view, at) => view.getUint8(at));

@@ -39,7 +39,7 @@ interface ClaimsDeps {
   afterReading(run: () => void): void;
   peer(name: string): { readonly presence: PeerPresence; readonly link: PeerLink } | undefined;
   ask(peer: string, question: Question, isRepeated: boolean): void;
-  onAnswer(peer: string, seq: number, id: number, isHeld: boolean): void;
+  onAnswer(peer: string, seq: number, id: number, isLeased: boolean): void;
 }
 
 interface Claim {
@@ -79,11 +79,11 @@ export class Claims {
   }
 
   /** Answers to repeated questions are passed on only if they say that the key is held. */
-  onAnswer(peer: string, seq: number, id: number, isHeld: boolean): void {
+  onAnswer(peer: string, seq: number, id: number, isLeased: boolean): void {
     const claim = this.#claims.get(id);
     const isAwaited = claim?.waitingFor.delete(peer) ?? false;
     if (claim?.waitingFor.size === 0) this.#claims.delete(id);
-    if (isAwaited || isHeld) this.#deps.onAnswer(peer, seq, id, isHeld);
+    if (isAwaited || isLeased) this.#deps.onAnswer(peer, seq, id, isLeased);
   }
 
   stop(): void {

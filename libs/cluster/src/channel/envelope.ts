@@ -88,7 +88,7 @@ export interface Question {
 
 export interface Answer {
   readonly id: number;
-  readonly isHeld: boolean;
+  readonly isLeased: boolean;
 }
 
 interface ClaimBatch {

@@ -82,8 +82,8 @@ export class Outbox {
   /** Returns how many old entries were dropped to stay within the limit. */
   add(item: OutboxItem): number {
     const id = idOf(item);
-    const held = this.#newest.get(id);
-    if (held !== undefined && !isNewer(item.entry, held)) return 0;
+    const kept = this.#newest.get(id);
+    if (kept !== undefined && !isNewer(item.entry, kept)) return 0;
     this.#newest.set(id, item.entry);
     this.#fresh.push(item);
     this.#size++;

@@ -141,7 +141,8 @@ export class OwnChannel {
         sender?.urgent.questions.push(question);
         if (sender !== undefined) sender.hasRepeatedQuestion ||= isRepeated;
       },
-      onAnswer: (peer, seq, id, isHeld) => deps.port.post({ type: 'claim-answer', peer, seq, id, isHeld }),
+      onAnswer: (peer, seq, id, isLeased) =>
+        deps.port.post({ type: 'claim-answer', peer, seq, id, isLeased }),
     });
   }
 
@@ -321,9 +322,9 @@ export class OwnChannel {
     this.#claims.claim(request);
   }
 
-  answerClaim(peerName: string, id: number, isHeld: boolean): void {
+  answerClaim(peerName: string, id: number, isLeased: boolean): void {
     this.#peers.get(peerName)?.unanswered.delete(id);
-    this.#urgentTo(peerName, isHeld)?.urgent.answers.push({ id, isHeld });
+    this.#urgentTo(peerName, isLeased)?.urgent.answers.push({ id, isLeased });
   }
 
   /** The message may be lost. Nothing is sent to a replica that does not exchange alerts. */
@@ -440,9 +441,9 @@ export class OwnChannel {
     this.#deps.port.post({ type: 'claim', peer: peer.name, seq, id, key });
   }
 
-  #onAnswer(peer: Peer, seq: number, { id, isHeld }: Answer): void {
-    if (isHeld) markBusy(peer, seq);
-    this.#claims.onAnswer(peer.name, seq, id, isHeld);
+  #onAnswer(peer: Peer, seq: number, { id, isLeased }: Answer): void {
+    if (isLeased) markBusy(peer, seq);
+    this.#claims.onAnswer(peer.name, seq, id, isLeased);
   }
 
   #onHello(peer: Peer, hello: Hello): void {

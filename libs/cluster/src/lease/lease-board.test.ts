@@ -103,15 +103,15 @@ describe('leases', () => {
 
   it('end although an earlier heartbeat without leases has arrived after them', async () => {
     const at = await cluster('overtaken');
-    for (let heldMs = 50; heldMs <= 600; heldMs += 50) {
+    for (let leasedMs = 50; leasedMs <= 600; leasedMs += 50) {
       at.network.delayMs = () => 600;
       await at.world.run(500);
       at.network.delayMs = () => 1;
       at.c.cluster.leases.take(KEY);
-      await at.world.run(heldMs);
+      await at.world.run(leasedMs);
       at.c.cluster.leases.release(KEY);
       await at.world.run(3_000);
-      expect(at.a.cluster.leases.holderOf(KEY), `held for ${heldMs} ms`).toBeUndefined();
+      expect(at.a.cluster.leases.holderOf(KEY), `held for ${leasedMs} ms`).toBeUndefined();
     }
   });
 

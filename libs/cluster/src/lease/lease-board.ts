@@ -141,8 +141,8 @@ export class LeaseBoard implements Leases {
   }
 
   claim(key: LeaseKey, isTakeOver = false): true | Promise<boolean> {
-    const held = this.#own.get(key);
-    if (held?.state === 'sending') return true;
+    const existing = this.#own.get(key);
+    if (existing?.state === 'sending') return true;
     const overdue = new Set<string>();
     for (const { peer } of this.#holdersOf(key)) {
       if (!isTakeOver) return Promise.resolve(false);
@@ -237,21 +237,21 @@ export class LeaseBoard implements Leases {
 
   onClaim(peer: string, seq: number, id: number, key: LeaseKey): void {
     const own = this.#own.get(key);
-    const isHeld =
+    const isLeased =
       own?.state === 'sending' ||
       own?.state === 'awaiting-receipts' ||
       (own?.state === 'claiming' && this.#winsAgainst(own.claim, peer));
-    this.#deps.post({ type: 'claim-answer', peer, id, isHeld });
-    if (isHeld) return;
+    this.#deps.post({ type: 'claim-answer', peer, id, isLeased });
+    if (isLeased) return;
     this.#recordHolder(peer, seq, key);
     if (own?.state === 'claiming') this.#endClaim(key, own.claim, false);
   }
 
-  onClaimAnswer(peer: string, seq: number, id: number, isHeld: boolean): void {
+  onClaimAnswer(peer: string, seq: number, id: number, isLeased: boolean): void {
     const key = this.#claimed.get(id);
     const lease = key === undefined ? undefined : this.#own.get(key);
     if (key === undefined || lease?.state !== 'claiming') return;
-    if (isHeld) {
+    if (isLeased) {
       this.#recordHolder(peer, seq, key);
       this.#endClaim(key, lease.claim, false);
     } else {

@@ -203,7 +203,7 @@ class Incoming {
   #receive(bytes: Uint8Array): void {
     const { buffered } = this.#usage;
     const giveWay = (): boolean => {
-      this.#drop('limit', `${buffered.used} bytes of unfinished messages are held already`);
+      this.#drop('limit', `${buffered.used} bytes of unfinished messages are buffered already`);
       return true;
     };
     this.#buffered ??= buffered.take(this.#host, 0, giveWay);

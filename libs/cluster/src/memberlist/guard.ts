@@ -46,8 +46,8 @@ class Allowances {
   }
 
   #bucket(host: string, now: MonoMs): { tokens: number; at: MonoMs } {
-    const held = this.#buckets.get(host);
-    if (held !== undefined) return held;
+    const kept = this.#buckets.get(host);
+    if (kept !== undefined) return kept;
     if (this.#buckets.size >= MAX_ADDRESSES) this.#removeFull(now);
     const shared = this.#buckets.size >= MAX_ADDRESSES ? '' : host;
     const bucket = this.#buckets.get(shared) ?? { tokens: this.#allowance.burst, at: now };

@@ -108,15 +108,15 @@ function acceptLabelled(
   own: Uint8Array,
   { accept, onRefused }: { readonly accept: (stream: ByteStream) => void; readonly onRefused: OnRefused },
 ): void {
-  let held: Uint8Array = NO_BYTES;
+  let buffered: Uint8Array = NO_BYTES;
   let isChecked = false;
   const check = (bytes: Uint8Array): Uint8Array | undefined => {
-    held = held.length === 0 ? bytes : concatBytes([held, bytes]);
-    const split = splitLabel(held);
+    buffered = buffered.length === 0 ? bytes : concatBytes([buffered, bytes]);
+    const split = splitLabel(buffered);
     if (split === undefined) return undefined;
     if (!sameBytes(split.label, own)) throw AppError.invalid('label: the stream belongs to another cluster');
     isChecked = true;
-    held = NO_BYTES;
+    buffered = NO_BYTES;
     return split.rest;
   };
   accept({

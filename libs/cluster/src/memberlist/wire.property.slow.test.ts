@@ -409,7 +409,7 @@ describe('cluster messages', () => {
     fc.record({
       type: fc.constant('claims' as const),
       questions: fc.array(fc.record({ key: name, id: fc.maxSafeNat() })),
-      answers: fc.array(fc.record({ id: fc.maxSafeNat(), isHeld: fc.boolean() })),
+      answers: fc.array(fc.record({ id: fc.maxSafeNat(), isLeased: fc.boolean() })),
     }),
     fc.constant({ type: 'stalled' as const }),
     fc.record({ type: fc.constant('alerts' as const), message: bytes(500) }),

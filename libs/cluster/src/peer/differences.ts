@@ -19,19 +19,19 @@ import { ComparisonSchema, decodePlain, encodePlain, joinDelimited } from '@tocs
 import type { ChannelName } from '../port.ts';
 import { decodeStateExtras, encodeFullState } from './part.ts';
 import { BUCKETS, bucketOf, MAX_REPLICA_ENTRIES } from './replicas.ts';
-import type { HeldEntry, Replicas } from './replicas.ts';
+import type { KeptEntry, Replicas } from './replicas.ts';
 
 /** See `Comparison` in cluster.proto. */
 interface Comparison {
   readonly checksums: readonly number[];
   readonly buckets: readonly number[];
-  readonly held: readonly number[];
+  readonly kept: readonly number[];
   readonly wanted: readonly number[];
   /** How many of the first wanted IDs the answer covers. */
   readonly served: number;
 }
 
-type Found = readonly [ChannelName, HeldEntry];
+type Found = readonly [ChannelName, KeptEntry];
 
 /** Sending this much needlessly is cheaper than another push/pull. */
 const SMALL_BYTES = 16 * 1024;
@@ -50,7 +50,7 @@ export async function exchangeDifferences(
 ): Promise<boolean> {
   const first = readComparison(await pushPull(encodeState([], { checksums: replicas.checksums() })));
   if (first === undefined) return false;
-  const theirs = new Set(first.held);
+  const theirs = new Set(first.kept);
   let offered = inBuckets(replicas, first.buckets, now()).filter(([, { id }]) => !theirs.delete(id));
   let wanted = [...theirs];
   while (wanted.length > 0 || offered.length > 0) {
@@ -84,7 +84,7 @@ export function answerComparison(
   const buckets = replicas.checksums().flatMap((own, bucket) => (own === checksums[bucket] ? [] : [bucket]));
   const found = inBuckets(replicas, buckets, now);
   const isSmall = countFitting(found, SMALL_BYTES) === found.length;
-  return encodeState(isSmall ? found : [], { buckets, held: found.map(([, { id }]) => id) });
+  return encodeState(isSmall ? found : [], { buckets, kept: found.map(([, { id }]) => id) });
 }
 
 function serve(replicas: Replicas, wanted: readonly number[], now: WallMs): Uint8Array {

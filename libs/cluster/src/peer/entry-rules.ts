@@ -25,10 +25,10 @@ export function isExpired(entry: ChannelEntry, now: WallMs): boolean {
 
 /** Returns the entry to keep, or undefined if there was none before and the new one has expired. */
 export function chooseEntry(
-  held: ChannelEntry | undefined,
+  kept: ChannelEntry | undefined,
   incoming: ChannelEntry,
   now: WallMs,
 ): ChannelEntry | undefined {
-  if (isExpired(incoming, now)) return held;
-  return held === undefined || isNewer(incoming, held) ? incoming : held;
+  if (isExpired(incoming, now)) return kept;
+  return kept === undefined || isNewer(incoming, kept) ? incoming : kept;
 }

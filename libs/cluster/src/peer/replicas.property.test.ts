@@ -62,8 +62,8 @@ describe('merging', () => {
         const before = new Map(stateOf(replicas).map((one) => [one.key, one]));
         const { changed } = replicas.merge('nfl', right, NOW);
         for (const one of changed) {
-          const held = before.get(one.key);
-          expect(held === undefined || isNewer(one, held)).toBe(true);
+          const kept = before.get(one.key);
+          expect(kept === undefined || isNewer(one, kept)).toBe(true);
         }
         const touched = new Set(changed.map(({ key }) => key));
         for (const one of stateOf(replicas))
@@ -147,13 +147,13 @@ describe('a channel that is not used here', () => {
 
 describe('rules for entries', () => {
   it('replace an entry with a timestamp one nanosecond later, but not with an equal one', () => {
-    const held = plainEntry({ key: 'a', seconds: 5, nanos: 7, expirySeconds: 2000 });
+    const kept = plainEntry({ key: 'a', seconds: 5, nanos: 7, expirySeconds: 2000 });
     const same = plainEntry({ key: 'a', seconds: 5, nanos: 7, expirySeconds: 3000 });
     const newer = plainEntry({ key: 'a', seconds: 5, nanos: 8, expirySeconds: 2000 });
-    expect(chooseEntry(held, same, NOW)).toBe(held);
-    expect(chooseEntry(held, newer, NOW)).toBe(newer);
-    expect(chooseEntry(newer, held, NOW)).toBe(newer);
-    expect(chooseEntry(undefined, held, NOW)).toBe(held);
+    expect(chooseEntry(kept, same, NOW)).toBe(kept);
+    expect(chooseEntry(kept, newer, NOW)).toBe(newer);
+    expect(chooseEntry(newer, kept, NOW)).toBe(newer);
+    expect(chooseEntry(undefined, kept, NOW)).toBe(kept);
   });
 
   it('accept an entry that expires at this very moment', () => {

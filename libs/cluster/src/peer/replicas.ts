@@ -29,7 +29,7 @@ const ENTRY_OVERHEAD_BYTES = 200;
 export const BUCKETS = 256;
 export const bucketOf = (id: number): number => id % BUCKETS;
 
-export interface HeldEntry extends ChannelEntry {
+export interface KeptEntry extends ChannelEntry {
   /** A hash of 48 bits of channel, key and timestamp. It is the same on all replicas. */
   readonly id: number;
 }
@@ -41,7 +41,7 @@ interface MergeResult {
 }
 
 interface Channel {
-  readonly held: Map<string, HeldEntry>;
+  readonly stored: Map<string, KeptEntry>;
   /** Shared by all used channels, or by all unused ones. */
   readonly total: Total;
 }
@@ -73,32 +73,32 @@ export class Replicas {
    */
   use(channel: ChannelName): readonly ChannelEntry[] {
     const known = this.#channels.get(channel);
-    const entries = [...(known?.held.values() ?? [])];
+    const entries = [...(known?.stored.values() ?? [])];
     if (known?.total === this.#used) return entries;
     this.#usedChannels++;
     for (const entry of entries) {
       count(this.#unused, entry, -1);
       count(this.#used, entry, 1);
     }
-    this.#channels.set(channel, { held: known?.held ?? new Map<string, HeldEntry>(), total: this.#used });
+    this.#channels.set(channel, { stored: known?.stored ?? new Map<string, KeptEntry>(), total: this.#used });
     this.#cached = undefined;
     return entries;
   }
 
   get(channel: ChannelName, key: string): ChannelEntry | undefined {
-    return this.#channels.get(channel)?.held.get(key);
+    return this.#channels.get(channel)?.stored.get(key);
   }
 
   /** Returns the entries that were new. They are copies, so that the packet they came in can be freed. */
   merge(channel: ChannelName, incoming: readonly ChannelEntry[], now: WallMs): MergeResult {
     const into = this.#channels.get(channel) ?? {
-      held: new Map<string, HeldEntry>(),
+      stored: new Map<string, KeptEntry>(),
       total: this.#unused,
     };
     const changed: ChannelEntry[] = [];
     let refused = 0;
     for (const entry of incoming) {
-      const before = into.held.get(entry.key);
+      const before = into.stored.get(entry.key);
       if (chooseEntry(before, entry, now) !== entry || before === entry) continue;
       if (this.#isFull(into, entry, before)) {
         refused++;
@@ -110,22 +110,22 @@ export class Replicas {
       this.#put(into, kept, before);
       changed.push(kept);
     }
-    if (into.held.size > 0) this.#channels.set(channel, into);
+    if (into.stored.size > 0) this.#channels.set(channel, into);
     if (changed.length > 0) this.#cached = undefined;
     return { changed, refused };
   }
 
   /** Removes expired entries. */
   collectGarbage(now: WallMs): void {
-    for (const [channel, { held, total }] of this.#channels) {
-      for (const entry of held.values()) {
+    for (const [channel, { stored, total }] of this.#channels) {
+      for (const entry of stored.values()) {
         if (!isExpired(entry, now)) continue;
-        held.delete(entry.key);
+        stored.delete(entry.key);
         count(total, entry, -1);
         this.#toggle(entry);
         this.#cached = undefined;
       }
-      if (total === this.#unused && held.size === 0) this.#channels.delete(channel);
+      if (total === this.#unused && stored.size === 0) this.#channels.delete(channel);
     }
   }
 
@@ -135,10 +135,10 @@ export class Replicas {
   }
 
   /** Returns the entries with these IDs that have not expired. */
-  select(isWanted: (id: number) => boolean, now: WallMs): (readonly [ChannelName, HeldEntry])[] {
-    const found: (readonly [ChannelName, HeldEntry])[] = [];
-    for (const [channel, { held }] of this.#channels)
-      for (const entry of held.values())
+  select(isWanted: (id: number) => boolean, now: WallMs): (readonly [ChannelName, KeptEntry])[] {
+    const found: (readonly [ChannelName, KeptEntry])[] = [];
+    for (const [channel, { stored }] of this.#channels)
+      for (const entry of stored.values())
         if (isWanted(entry.id) && !isExpired(entry, now)) found.push([channel, entry]);
     return found;
   }
@@ -154,15 +154,15 @@ export class Replicas {
   #encode(): Uint8Array {
     const isWhole = this.bytes <= MAX_STATE_ENTRIES_BYTES;
     const chosen = isWhole ? undefined : this.#newestThatFit();
-    const parts = [...this.#channels].map(([key, { held }]) => {
-      const entries = [...held.values()].filter((entry) => chosen === undefined || chosen.has(entry));
+    const parts = [...this.#channels].map(([key, { stored }]) => {
+      const entries = [...stored.values()].filter((entry) => chosen === undefined || chosen.has(entry));
       return { key, data: joinDelimited(entries.map((entry) => entry.bytes)) };
     });
     return encodeFullState(parts);
   }
 
   #newestThatFit(): ReadonlySet<ChannelEntry> {
-    const all = [...this.#channels.values()].flatMap(({ held }) => [...held.values()]);
+    const all = [...this.#channels.values()].flatMap(({ stored }) => [...stored.values()]);
     all.sort((left, right) => Number(isNewer(right, left)) - Number(isNewer(left, right)));
     const chosen = new Set<ChannelEntry>();
     let freeBytes = MAX_STATE_ENTRIES_BYTES;
@@ -174,28 +174,28 @@ export class Replicas {
     return chosen;
   }
 
-  #isFull({ held, total }: Channel, entry: ChannelEntry, before: ChannelEntry | undefined): boolean {
+  #isFull({ stored, total }: Channel, entry: ChannelEntry, before: ChannelEntry | undefined): boolean {
     const entries = before === undefined ? 1 : 0;
     const bytes = sizeOf(entry) - (before === undefined ? 0 : sizeOf(before));
     if (this.#used.entries + this.#unused.entries + entries > MAX_REPLICA_ENTRIES) return true;
     if (this.#used.bytes + this.#unused.bytes + bytes > MAX_REPLICA_BYTES) return true;
     if (total === this.#used) return false;
-    if (held.size === 0 && this.#channels.size - this.#usedChannels >= MAX_UNUSED_CHANNELS) return true;
+    if (stored.size === 0 && this.#channels.size - this.#usedChannels >= MAX_UNUSED_CHANNELS) return true;
     return total.entries + entries > MAX_UNUSED_ENTRIES || total.bytes + bytes > MAX_UNUSED_BYTES;
   }
 
-  #put({ held, total }: Channel, entry: HeldEntry, before: HeldEntry | undefined): void {
+  #put({ stored, total }: Channel, entry: KeptEntry, before: KeptEntry | undefined): void {
     if (before !== undefined) {
       count(total, before, -1);
       this.#toggle(before);
     }
-    held.set(entry.key, entry);
+    stored.set(entry.key, entry);
     count(total, entry, 1);
     this.#toggle(entry);
   }
 
   /** Adds the entry to the checksum of its bucket, or removes it. */
-  #toggle({ id }: HeldEntry): void {
+  #toggle({ id }: KeptEntry): void {
     const bucket = bucketOf(id);
     this.#checksums[bucket] = (this.#checksums[bucket] ?? 0) ^ Math.floor(id / BUCKETS);
   }

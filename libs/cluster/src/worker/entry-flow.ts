@@ -207,12 +207,12 @@ export class EntryFlow {
   #answerOlder(channel: ChannelName, entries: readonly ChannelEntry[]): void {
     const now = this.#deps.now();
     for (const entry of entries) {
-      const held = this.#replicas.get(channel, entry.key);
-      if (held === undefined || !isNewer(held, entry)) continue;
+      const known = this.#replicas.get(channel, entry.key);
+      if (known === undefined || !isNewer(known, entry)) continue;
       // Older updates arrive many times, sometimes only because a newer one overtook them.
-      if (now < (this.#answeredAt.get(held) ?? -Infinity) + ANSWER_PAUSE_MS) continue;
-      this.#answeredAt.set(held, now);
-      this.#deps.broadcast(channel, partOf(channel, [held]), false);
+      if (now < (this.#answeredAt.get(known) ?? -Infinity) + ANSWER_PAUSE_MS) continue;
+      this.#answeredAt.set(known, now);
+      this.#deps.broadcast(channel, partOf(channel, [known]), false);
     }
   }
 

@@ -37,7 +37,7 @@ export type ToWorker =
       readonly type: 'claim-answer';
       readonly peer: string;
       readonly id: number;
-      readonly isHeld: boolean;
+      readonly isLeased: boolean;
     }
   /** An encoded `AlertMessage`. If `isRepeated`, it may be sent as a packet, which can get lost. */
   | {
@@ -94,7 +94,7 @@ export type FromWorker =
       readonly peer: string;
       readonly seq: number;
       readonly id: number;
-      readonly isHeld: boolean;
+      readonly isLeased: boolean;
     }
   | { readonly type: 'alerts'; readonly peer: string; readonly message: Uint8Array }
   /** Sent every few seconds. */

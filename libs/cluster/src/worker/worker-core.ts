@@ -241,7 +241,7 @@ class WorkerCore implements GossipCore {
       case 'claim':
         return this.#channel.claim(message);
       case 'claim-answer':
-        return this.#channel.answerClaim(message.peer, message.id, message.isHeld);
+        return this.#channel.answerClaim(message.peer, message.id, message.isLeased);
       case 'alerts':
         return this.#channel.sendAlerts(message.peer, message.message, message.isRepeated);
       case 'receipts':

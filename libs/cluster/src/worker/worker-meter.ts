@@ -64,8 +64,8 @@ export class WorkerMeter {
     labels: Readonly<Record<string, string>>,
   ): { value: number } | undefined {
     const id = `${spec.name}\0${Object.values(labels).join('\0')}`;
-    const held = this.#sums.get(id);
-    if (held !== undefined) return held;
+    const kept = this.#sums.get(id);
+    if (kept !== undefined) return kept;
     const metric = metricOf.get(spec.name);
     if (metric === undefined || !this.#isKnown(id)) return undefined;
     const slot = { sample: { kind, metric, value: 0, labels }, value: 0 };

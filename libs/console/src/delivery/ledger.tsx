@@ -90,11 +90,11 @@ interface RowProps {
 
 /** Rows do not move under the pointer or the focus. New ones wait in the head of the table. */
 function Rows({ latest, ...props }: RowProps & { readonly latest: readonly Sent[] }): ReactElement {
-  const [held, setHeld] = useState<readonly Sent[]>();
+  const [frozen, setFrozen] = useState<readonly Sent[]>();
   useKeys({ j: () => moveFocus('.delivery-open', 1), k: () => moveFocus('.delivery-open', -1) });
-  const rows = held?.map((row) => latest.find(({ id }) => id === row.id) ?? row) ?? latest;
+  const rows = frozen?.map((row) => latest.find(({ id }) => id === row.id) ?? row) ?? latest;
   const waiting = latest.filter((row) => !rows.includes(row)).length;
-  const [hold, release] = [() => setHeld(rows), () => setHeld(undefined)];
+  const [hold, release] = [() => setFrozen(rows), () => setFrozen(undefined)];
   return (
     <table
       className="table stacked"
@@ -108,7 +108,7 @@ function Rows({ latest, ...props }: RowProps & { readonly latest: readonly Sent[
           <th>Time</th>
           <th>Receiver</th>
           <th>
-            Problem {waiting > 0 && <TextButton onClick={() => setHeld(latest)}>{waiting} new</TextButton>}
+            Problem {waiting > 0 && <TextButton onClick={() => setFrozen(latest)}>{waiting} new</TextButton>}
           </th>
           <th>Reason</th>
           <th className="right">Alerts</th>

@@ -15,7 +15,7 @@ import { useSilenceTarget } from '../silences/open.ts';
 import { Arrange, type ListProps } from './arrange.tsx';
 import { SelectionBar, useSelection, type Selection } from './selection.tsx';
 import { HiddenAlerts, suppressedWords } from './suppressed.tsx';
-import { useHeld } from './use-held.ts';
+import { useFrozen } from './use-frozen.ts';
 import { useKeys } from '../shared/keys.ts';
 import { toggled, UNSUPPRESSED, type View } from '../shared/view.ts';
 import { counted, formatAge, formatCount } from '../shared/words.ts';
@@ -26,7 +26,7 @@ const ROWS_SHOWN = 30;
 export function ProblemList({ change, page, view }: ListProps): ReactElement {
   const [open, setOpen] = useState<ReadonlySet<string>>(new Set());
   const [limit, setLimit] = useState(ROWS_SHOWN);
-  const { gone, handlers, problems: shown, showNew, waiting } = useHeld(page.problems);
+  const { gone, handlers, problems: shown, showNew, waiting } = useFrozen(page.problems);
   const list = useRef<HTMLOListElement>(null);
   const rows = useMemo(() => rowsOf(shown, open, view.groupBy === undefined), [shown, open, view.groupBy]);
   const toggle = (key: string): void =>

@@ -130,7 +130,7 @@ function Filters({ list: { counts, rules, total } }: { readonly list: RuleList }
 
 /** Rows keep their place while the pointer or the focus is on them. */
 function Table({ list }: { readonly list: RuleList }): ReactElement {
-  const [held, hold] = useState<readonly RuleRow[]>();
+  const [frozen, hold] = useState<readonly RuleRow[]>();
   const { data: messages } = useEndpoint(
     getRuleMessages,
     {},
@@ -141,7 +141,7 @@ function Table({ list }: { readonly list: RuleList }): ReactElement {
       ...OWN_PACE,
     },
   );
-  const rows = held?.map((row) => list.rules.find(({ id }) => id === row.id) ?? row) ?? list.rules;
+  const rows = frozen?.map((row) => list.rules.find(({ id }) => id === row.id) ?? row) ?? list.rules;
   const isOutdated =
     rows.length !== list.rules.length || rows.some((row, index) => row !== list.rules[index]);
   return (
@@ -162,7 +162,7 @@ function Table({ list }: { readonly list: RuleList }): ReactElement {
         </tr>
       </thead>
       <tbody
-        onPointerMove={() => hold(held ?? rows)}
+        onPointerMove={() => hold(frozen ?? rows)}
         onFocus={() => hold(rows)}
         onPointerLeave={() => hold(undefined)}
         onBlur={() => hold(undefined)}

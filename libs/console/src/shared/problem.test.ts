@@ -1,7 +1,7 @@
 import type { NotifiedReceiver, ShownProblem } from '@tocsin/api';
 import { describe, expect, it } from 'vitest';
 import { notifiedOf } from './notified.ts';
-import { held, linkOf, notesOf, rowsOf, shortError, whereOf } from './problem.ts';
+import { frozen, linkOf, notesOf, rowsOf, shortError, whereOf } from './problem.ts';
 
 const problem = (key: string, change: Partial<ShownProblem> = {}): ShownProblem => ({
   key,
@@ -52,7 +52,7 @@ describe('rows', () => {
 
   it('stay in place while the reader points at them', () => {
     const updated = problem('b', { firing: 7 });
-    const now = held(problems('a', 'b'), [problem('new'), updated]);
+    const now = frozen(problems('a', 'b'), [problem('new'), updated]);
     expect(now.problems).toEqual([problem('a'), updated]);
     expect([...now.gone]).toEqual(['a']);
     expect(now.waiting).toBe(1);

@@ -104,7 +104,7 @@ export function rowsOf(
   });
 }
 
-export interface Held {
+export interface Frozen {
   readonly problems: readonly ShownProblem[];
   /**
    * Keys of problems that are no longer in the list, and are only still shown so that no row moves. They may have ended,
@@ -116,7 +116,7 @@ export interface Held {
 }
 
 /** Updates the problems in place while the reader points at one of them. */
-export function held(shown: readonly ShownProblem[], latest: readonly ShownProblem[]): Held {
+export function frozen(shown: readonly ShownProblem[], latest: readonly ShownProblem[]): Frozen {
   const byKey = new Map(latest.map((problem) => [problem.key, problem]));
   const known = new Set(shown.map(({ key }) => key));
   return {

@@ -11,7 +11,7 @@ import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 /** Above `entriesMax` of a tenant, its oldest tenth is deleted at once, so that not every write has to delete. */
 export function rowHistoryStore(store: StateStore, entriesMax = 10_000): AppendOnlyStore<'rule-history'> {
   /** Newest first. */
-  const held = async (tenant: string | undefined): Promise<readonly StateRow[]> =>
+  const kept = async (tenant: string | undefined): Promise<readonly StateRow[]> =>
     (await store.load('rule-history', 0))
       .filter((row) => row.tenant === (tenant ?? row.tenant))
       .sort((a, b) => timeOf(a) - timeOf(b))
@@ -28,7 +28,7 @@ export function rowHistoryStore(store: StateStore, entriesMax = 10_000): AppendO
       countTenants(entries, counts);
       for (const tenant of new Set(entries.map((entry) => entry.tenant))) {
         if ((counts.get(tenant) ?? 0) <= entriesMax) continue;
-        const rows = await held(tenant);
+        const rows = await kept(tenant);
         const old = rows.length > entriesMax ? rows.slice(Math.ceil(entriesMax * 0.9)) : [];
         if (old.length > 0) await store.remove(kind, old);
         counts.set(tenant, rows.length - old.length);
@@ -36,7 +36,7 @@ export function rowHistoryStore(store: StateStore, entriesMax = 10_000): AppendO
     },
     async *search(_kind, query) {
       let left = query.limit;
-      for (const row of await held(query.tenant)) {
+      for (const row of await kept(query.tenant)) {
         if (timeOf(row) < query.from || timeOf(row) > query.to) continue;
         const { scheduler, ...entry } = JSON.parse(decodeUtf8(row.bytes)) as HistoryEntry;
         if (!isWantedEntry({ ...entry, tenant: row.tenant }, query)) continue;
@@ -45,7 +45,7 @@ export function rowHistoryStore(store: StateStore, entriesMax = 10_000): AppendO
       }
     },
     async trim(kind, before, tenant) {
-      const old = (await held(tenant)).filter((row) => timeOf(row) < before);
+      const old = (await kept(tenant)).filter((row) => timeOf(row) < before);
       if (old.length > 0) await store.remove(kind, old);
     },
   };

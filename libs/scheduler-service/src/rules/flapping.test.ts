@@ -12,8 +12,8 @@ const groupOf = (rule: object, over: object = {}): object => ({
 
 describe('a flapping alert', () => {
   it('keeps firing for the configured time, with a score in API and metrics, even after a reload', async () => {
-    const held = { ...down, annotations: { tocsin_hold_down: '10m' } };
-    const world = new World([groupOf(held)]);
+    const damped = { ...down, annotations: { tocsin_hold_down: '10m' } };
+    const world = new World([groupOf(damped)]);
     const scheduler = await world.start();
     const toggle = async (times: number): Promise<void> => {
       for (let time = 0; time < times; time++) {
@@ -31,7 +31,7 @@ describe('a flapping alert', () => {
       });
     expect(score()).toBe(6);
     expect((await get(scheduler, '/api/v1/alerts')).text).toContain('"flapScore":6');
-    world.setGroups(groupOf(held, { limit: 5 }));
+    world.setGroups(groupOf(damped, { limit: 5 }));
     await scheduler.reload();
     await toggle(3);
     expect(score()).toBe(12);

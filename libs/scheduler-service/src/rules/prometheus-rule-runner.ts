@@ -274,7 +274,7 @@ export class PrometheusRuleRunner implements RuleRunner {
     const timing = {
       forMs: this.rule.forMs,
       keepFiringForMs: isPaused ? 0 : this.rule.keepFiringForMs,
-      heldMs: (fingerprint: string) => (isPaused ? 0 : this.#flapping.heldMs(fingerprint, slot)),
+      dampedMs: (fingerprint: string) => (isPaused ? 0 : this.#flapping.dampedMs(fingerprint, slot)),
       intervalMs: this.#group.intervalMs,
       resendDelayMs: this.#deps.settings.resendDelayMs,
       limit: this.#group.limit,

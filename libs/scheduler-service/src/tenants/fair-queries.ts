@@ -46,7 +46,7 @@ export class FairQueries {
 class Server {
   readonly waits: SlotWaits;
   #free = CONNECTIONS_MAX;
-  readonly #held = new Map<Tenant, number>();
+  readonly #used = new Map<Tenant, number>();
   /** The tenant that was served longest ago comes first. */
   readonly #waiting = new Map<Tenant, Set<() => void>>();
 
@@ -55,13 +55,13 @@ class Server {
   }
 
   get isIdle(): boolean {
-    return this.#held.size === 0;
+    return this.#used.size === 0;
   }
 
   tryTake(tenant: Tenant): boolean {
-    const held = this.#heldBy(tenant);
-    if (held >= this.#free) return false;
-    this.#held.set(tenant, held + 1);
+    const used = this.#usedBy(tenant);
+    if (used >= this.#free) return false;
+    this.#used.set(tenant, used + 1);
     this.#free--;
     return true;
   }
@@ -76,9 +76,9 @@ class Server {
   }
 
   release(tenant: Tenant): void {
-    const held = this.#heldBy(tenant) - 1;
-    if (held === 0) this.#held.delete(tenant);
-    else this.#held.set(tenant, held);
+    const used = this.#usedBy(tenant) - 1;
+    if (used === 0) this.#used.delete(tenant);
+    else this.#used.set(tenant, used);
     this.#free++;
     for (let next = this.#next(); next !== undefined && this.tryTake(next); next = this.#next()) {
       const queue = this.#waiting.get(next) as Set<() => void>;
@@ -93,13 +93,13 @@ class Server {
   #next(): Tenant | undefined {
     let next: Tenant | undefined;
     for (const tenant of this.#waiting.keys()) {
-      if (!this.#held.has(tenant)) return tenant;
-      if (next === undefined || this.#heldBy(tenant) < this.#heldBy(next)) next = tenant;
+      if (!this.#used.has(tenant)) return tenant;
+      if (next === undefined || this.#usedBy(tenant) < this.#usedBy(next)) next = tenant;
     }
     return next;
   }
 
-  #heldBy(tenant: Tenant): number {
-    return this.#held.get(tenant) ?? 0;
+  #usedBy(tenant: Tenant): number {
+    return this.#used.get(tenant) ?? 0;
   }
 }

@@ -82,7 +82,7 @@ function checkMemory(
       what: 'bytes of memory for rules',
       max,
       used,
-      held: edited.book.bytesOf(by),
+      owned: edited.book.bytesOf(by),
       wanted,
     });
 }
@@ -111,7 +111,7 @@ function checkGrowth(
     throw new AppError('limit', `expected at most ${groupsMax} rule groups (${GROUPS}), found ${after.size}`);
   const wanted = after.size - before.size;
   if (groupsMax > 0 && wanted > 0 && limits.isLimitedByLabels)
-    requireShareOfQuota({ what: 'rule groups', max: groupsMax, used: before.size, held: own.size, wanted });
+    requireShareOfQuota({ what: 'rule groups', max: groupsMax, used: before.size, owned: own.size, wanted });
   for (const [group, rules] of after)
     if (rulesMax > 0 && rules > Math.max(rulesMax, before.get(group) ?? 0))
       throw new AppError('limit', `${group}: expected at most ${rulesMax} rules (${RULES}), found ${rules}`);

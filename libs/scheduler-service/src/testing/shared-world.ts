@@ -83,7 +83,7 @@ class Replica implements Clock, Timers {
   #running: Running | undefined;
   #life = 0;
   #isPaused = false;
-  #held: (() => void)[] = [];
+  #delayed: (() => void)[] = [];
 
   constructor(name: string, shared: SharedWorld, factor: ReplicationFactor, store: StateStore | undefined) {
     this.name = name;
@@ -145,7 +145,7 @@ class Replica implements Clock, Timers {
     this.#life++;
     this.#running = undefined;
     this.#isPaused = false;
-    this.#held = [];
+    this.#delayed = [];
     for (const end of [...this.#streams]) end();
     await settled();
   }
@@ -164,7 +164,7 @@ class Replica implements Clock, Timers {
   /** Runs all due timers first, then delivers messages, like Node.js. */
   async resume(): Promise<void> {
     this.#isPaused = false;
-    for (const run of this.#held.splice(0)) run();
+    for (const run of this.#delayed.splice(0)) run();
     await settled();
   }
 
@@ -193,7 +193,7 @@ class Replica implements Clock, Timers {
     const life = this.#life;
     return () => {
       if (life !== this.#life) return;
-      if (this.#isPaused) this.#held.push(run);
+      if (this.#isPaused) this.#delayed.push(run);
       else run();
     };
   }

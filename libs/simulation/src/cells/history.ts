@@ -9,7 +9,7 @@ export const REPEAT_MS_MAX = 120_000;
 export const FAILOVER_MS = 40_000;
 
 /** One episode of one alert. No alert fires twice. */
-export interface Problem {
+export interface Trouble {
   readonly tenant: string;
   /** This is the name of the alert. */
   readonly group: string;
@@ -81,7 +81,7 @@ interface Change {
 }
 
 export class History {
-  readonly problems: Problem[] = [];
+  readonly troubles: Trouble[] = [];
   readonly messages: Message[] = [];
   readonly listings: Listing[] = [];
   readonly refusals: Refusal[] = [];

@@ -1,6 +1,6 @@
 /** The judge of cells finds each kind of mistake, and excuses only what a failure of the tenant's own cell explains. */
 import { expect, it } from 'vitest';
-import { History, type Failure, type Message, type Problem } from './history.ts';
+import { History, type Failure, type Message, type Trouble } from './history.ts';
 import { judgeCells } from './judge.ts';
 
 const NAME = 'Disk/one';
@@ -34,9 +34,9 @@ const down = (seconds: number, tenant = 't1'): Failure[] => [
 ];
 
 /** The alert fires from second 10 to second 300. */
-function judged(messages: Message[], problem: Partial<Problem> = {}, more: Partial<History> = {}): string {
+function judged(messages: Message[], trouble: Partial<Trouble> = {}, more: Partial<History> = {}): string {
   const history: History = Object.assign(new History(), {
-    problems: [
+    troubles: [
       {
         tenant: 't1',
         group: 'Disk',
@@ -47,7 +47,7 @@ function judged(messages: Message[], problem: Partial<Problem> = {}, more: Parti
         until: 300 * S,
         firingAt: [10 * S, 130 * S, 250 * S],
         resolvedAt: [300 * S, 370 * S],
-        ...problem,
+        ...trouble,
       },
     ],
     changes: [{ at: 0, beganAt: 0, tenant: 't1', cell: 'a', epoch: 1 }],

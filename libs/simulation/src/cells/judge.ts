@@ -19,7 +19,7 @@ import {
   type Failure,
   type History,
   type Message,
-  type Problem,
+  type Trouble,
 } from './history.ts';
 
 /** What a cell has accepted or sent within this time may be unknown to its other replica and to the database. */
@@ -50,13 +50,13 @@ export function judgeCells(
 ): { readonly violations: readonly Violation[]; readonly excused: readonly string[] } {
   const violations: Violation[] = [];
   const excused: string[] = [];
-  for (const tenant of new Set(history.problems.map((each) => each.tenant))) {
+  for (const tenant of new Set(history.troubles.map((each) => each.tenant))) {
     const own = <T extends { readonly tenant: string }>(all: readonly T[]): T[] =>
       all.filter((each) => each.tenant === tenant);
     const view: View = {
       endAt,
       allFailures: history.failures,
-      problems: own(history.problems),
+      troubles: own(history.troubles),
       messages: own(history.messages),
       listings: own(history.listings),
       refusals: own(history.refusals),
@@ -109,7 +109,7 @@ const knownAt = (view: View, acceptedAt: readonly number[]): number =>
   acceptedAt.find((at) => whyUnknown(view, at) === undefined) ?? Infinity;
 
 /** Returns when the owner must believe the end. In two cases, an alert that was restored needs it a second time. */
-function endKnownAt(view: View, { firingAt, name, resolvedAt, until }: Problem): number {
+function endKnownAt(view: View, { firingAt, name, resolvedAt, until }: Trouble): number {
   const firstAt = knownAt(view, resolvedAt);
   const repeatedAt = firingAt.findLast((at) => whyUnknown(view, at) === undefined) ?? -Infinity;
   // A replica that has restarted and missed a repeat cannot tell an end from a repeat by a wrong clock.
@@ -170,35 +170,35 @@ const firstMessage = (
   { messages }: View,
   to: string,
   status: 'firing' | 'resolved',
-  { name }: Problem,
+  { name }: Trouble,
 ): number => messages.find((each) => each.to === to && each[status].includes(name))?.at ?? Infinity;
 
 function* missingMessages(view: View): Iterable<Finding> {
-  for (const problem of view.problems) {
-    const { firingAt, name, resolvedAt, until } = problem;
-    if (problem.silencedAt !== undefined) continue;
+  for (const trouble of view.troubles) {
+    const { firingAt, name, resolvedAt, until } = trouble;
+    if (trouble.silencedAt !== undefined) continue;
     const late = (what: string, due: number, sentAt: number, excuse?: string): Finding[] =>
       sentAt > due && due < view.endAt
         ? [{ at: due, what: `${name} ${what} (sent at ${sentAt} ms)`, excuse }]
         : [];
 
-    const notifiedAt = firstMessage(view, 'team', 'firing', problem);
-    const waitMs = problem.isAloneInGroup ? GROUP_WAIT_MS : GROUP_INTERVAL_MS;
+    const notifiedAt = firstMessage(view, 'team', 'firing', trouble);
+    const waitMs = trouble.isAloneInGroup ? GROUP_WAIT_MS : GROUP_INTERVAL_MS;
     const due = dueAt(view, firingAt[0] ?? Infinity, waitMs, firingAt);
-    if (due < until) yield* late('was not notified', due, notifiedAt, whyUnknown(view, problem.unsilencedAt));
+    if (due < until) yield* late('was not notified', due, notifiedAt, whyUnknown(view, trouble.unsilencedAt));
 
     const escalationDue = dueAt(view, notifiedAt, ESCALATE_AFTER_MS, firingAt);
     const excuse = whyUnknown(view, notifiedAt);
-    if (problem.escalates && problem.isAttended !== true && escalationDue < until)
-      yield* late('was not escalated', escalationDue, firstMessage(view, 'lead', 'firing', problem), excuse);
+    if (trouble.escalates && trouble.isAttended !== true && escalationDue < until)
+      yield* late('was not escalated', escalationDue, firstMessage(view, 'lead', 'firing', trouble), excuse);
 
     const endDue = dueAt(
       view,
-      Math.max(notifiedAt, endKnownAt(view, problem)),
+      Math.max(notifiedAt, endKnownAt(view, trouble)),
       GROUP_INTERVAL_MS,
       resolvedAt,
     );
-    yield* late('was not resolved', endDue, firstMessage(view, 'team', 'resolved', problem), excuse);
+    yield* late('was not resolved', endDue, firstMessage(view, 'team', 'resolved', trouble), excuse);
   }
 }
 
@@ -218,35 +218,35 @@ function* duplicates(view: View): Iterable<Finding> {
 
 function* falseMessages(view: View): Iterable<Finding> {
   for (const message of view.messages)
-    for (const problem of view.problems.filter(({ group }) => group === message.group)) {
+    for (const trouble of view.troubles.filter(({ group }) => group === message.group)) {
       const { at, firing, resolved, to } = message;
-      const { name, until } = problem;
-      if (firing.includes(name)) yield* falselyFiring(view, message, problem);
+      const { name, until } = trouble;
+      if (firing.includes(name)) yield* falselyFiring(view, message, trouble);
       else if (at >= until) continue;
       else if (resolved.includes(name))
         yield { at, what: `${to} got a false "resolved" for ${name}`, excuse: undefined };
-      else if (firing.length === 0 && firstMessage(view, to, 'firing', problem) < at) {
-        const excuse = whyUnknown(view, problem.firingAt[0]);
+      else if (firing.length === 0 && firstMessage(view, to, 'firing', trouble) < at) {
+        const excuse = whyUnknown(view, trouble.firingAt[0]);
         yield { at, what: `${to} got "resolved" for the group of ${name}, which fires`, excuse };
       }
     }
 }
 
-function* falselyFiring(view: View, { at, to }: Message, problem: Problem): Iterable<Finding> {
-  const { acknowledgedAt = Infinity, name, silencedAt } = problem;
+function* falselyFiring(view: View, { at, to }: Message, trouble: Trouble): Iterable<Finding> {
+  const { acknowledgedAt = Infinity, name, silencedAt } = trouble;
   const found = (what: string, since: number | undefined): Finding => ({
     at,
     what: `${to} was notified of ${name}, ${what} ${since} ms`,
     excuse: whyUnknown(view, since),
   });
   if (silencedAt !== undefined) yield found('which is silenced since', silencedAt);
-  const endedAt = endKnownAt(view, problem);
+  const endedAt = endKnownAt(view, trouble);
   // As in any cluster, a flush that waits for its turn sends what it had when it began.
   if (endedAt + timings.peerTimeoutMs + LAST_SECOND_MS < at)
     yield found('whose end was accepted at', endedAt);
   if (to !== 'lead') return;
   if (acknowledgedAt + LAST_SECOND_MS < at) yield found('which is acknowledged since', acknowledgedAt);
-  const notifiedAt = firstMessage(view, 'team', 'firing', problem);
+  const notifiedAt = firstMessage(view, 'team', 'firing', trouble);
   if (at < notifiedAt + ESCALATE_AFTER_MS - LAST_SECOND_MS)
     yield found('which the team only knows since', notifiedAt);
 }
@@ -264,10 +264,10 @@ function* formerOwners(view: View): Iterable<Finding> {
 
 function* falseListings(view: View): Iterable<Finding> {
   for (const { answeredAt, at, names } of view.listings)
-    for (const problem of view.problems) {
-      const { firingAt, name, until } = problem;
+    for (const trouble of view.troubles) {
+      const { firingAt, name, until } = trouble;
       const isListed = names.includes(name);
-      if (isListed && endKnownAt(view, problem) + LAST_SECOND_MS < at)
+      if (isListed && endKnownAt(view, trouble) + LAST_SECOND_MS < at)
         yield { at, what: `${name} is listed, although it has ended at ${until} ms`, excuse: undefined };
       const acceptedAt = knownAt(view, firingAt);
       if (isListed || at <= acceptedAt + LAST_SECOND_MS || until <= answeredAt) continue;
@@ -285,7 +285,7 @@ function* falseListings(view: View): Iterable<Finding> {
         view.stops.some((stop) => acceptedAt <= stop.at && stop.at < acceptedAt + LAST_SECOND_MS);
       // If the last repeat is lost, the stored end may have passed. Only an alert that was notified is then kept.
       const repeatedAt = firingAt.findLast((each) => each < at);
-      const whyExpired = problem.silencedAt === undefined ? undefined : whyUnknown(view, repeatedAt);
+      const whyExpired = trouble.silencedAt === undefined ? undefined : whyUnknown(view, repeatedAt);
       const excuse = isCatchingUp || isLeftBehind ? 'only the other replica had it' : whyExpired;
       yield { at, what: `${name} is not listed, although it fires`, excuse };
     }

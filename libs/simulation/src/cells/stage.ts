@@ -72,9 +72,9 @@ export class CellStage extends TestCells {
     for (const life of this.#lives) life.isCalm = true;
     await this.run(REPEAT_MS_MAX + GROUP_INTERVAL_MS);
     for (const { cell, name, running } of this.universe.alertmanagers.filter(({ isReady }) => isReady)) {
-      const held = this.tenants.filter((tenant) => running.tenants.find(tenant)?.isHosted === true);
+      const kept = this.tenants.filter((tenant) => running.tenants.find(tenant)?.isHosted === true);
       this.expect(
-        held.join() === this.tenantsOf(cell ?? '').join(),
+        kept.join() === this.tenantsOf(cell ?? '').join(),
         `${name} runs only the tenants of its cell`,
       );
     }

@@ -11,7 +11,7 @@ import {
   GROUP_WAIT_MS,
   REPEAT_MS_MAX,
   type History,
-  type Problem,
+  type Trouble,
 } from './history.ts';
 
 const RESOLVED_REPEATED_FOR_MS = 15 * 60_000;
@@ -49,7 +49,7 @@ export class TenantLife {
   readonly #front: Front;
   readonly #history: History;
   readonly #random: Random;
-  readonly #problems: Problem[] = [];
+  readonly #troubles: Trouble[] = [];
 
   constructor(tenant: string, universe: Universe, front: Front, history: History) {
     this.#tenant = tenant;
@@ -63,7 +63,7 @@ export class TenantLife {
     const random = this.#random;
     // Prometheus repeats at the first evaluation after a minute, so with an interval of a minute it needs two.
     const repeatMs = pick(random, [REPEAT_MS_MAX / 2, REPEAT_MS_MAX]);
-    this.#every(repeatMs, () => void this.#post(this.#problems));
+    this.#every(repeatMs, () => void this.#post(this.#troubles));
     this.#every(25_000, () => void this.list());
     for (const instance of ['one', 'two'])
       this.#begin('Steady', instance, Infinity, { isAloneInGroup: false });
@@ -99,15 +99,15 @@ export class TenantLife {
   readonly #page = async (count: number): Promise<void> => {
     const isAttended = this.#random.below(2) === 0;
     const lastsMs = between(this.#random, 200_000, 500_000);
-    const problem = this.#begin(`Page${count}`, 'one', lastsMs, { escalates: true, isAttended });
+    const trouble = this.#begin(`Page${count}`, 'one', lastsMs, { escalates: true, isAttended });
     if (!isAttended) return;
-    const ack = { filter: [`alertname=${problem.group}`], createdBy: 'nina' };
+    const ack = { filter: [`alertname=${trouble.group}`], createdBy: 'nina' };
     const { world } = this.#universe;
-    while (world.now < problem.until && problem.acknowledgedAt === undefined) {
+    while (world.now < trouble.until && trouble.acknowledgedAt === undefined) {
       await this.#wait(20_000, 60_000);
       // It is rightly refused if the alert has not arrived or has ended, so a failure does not count.
       const post = (each: AlertmanagerProcess) => each.post('/api/v2/tocsin/acks', ack, this.#tenant);
-      if ((await this.#front.ask(undefined, post)) !== undefined) problem.acknowledgedAt = world.now;
+      if ((await this.#front.ask(undefined, post)) !== undefined) trouble.acknowledgedAt = world.now;
     }
   };
 
@@ -134,9 +134,9 @@ export class TenantLife {
     this.#begin(group, 'one', 100_000, { unsilencedAt });
   };
 
-  #begin(group: string, instance: string, lastsMs: number, more: Partial<Problem> = {}): Problem {
+  #begin(group: string, instance: string, lastsMs: number, more: Partial<Trouble> = {}): Trouble {
     const { world } = this.#universe;
-    const problem: Problem = {
+    const trouble: Trouble = {
       tenant: this.#tenant,
       group,
       name: `${group}/${instance}`,
@@ -148,17 +148,17 @@ export class TenantLife {
       resolvedAt: [],
       ...more,
     };
-    this.#problems.push(problem);
-    this.#history.problems.push(problem);
-    void this.#post([problem]);
-    if (lastsMs < Infinity) world.at(problem.until, () => void this.#post([problem]));
-    return problem;
+    this.#troubles.push(trouble);
+    this.#history.troubles.push(trouble);
+    void this.#post([trouble]);
+    if (lastsMs < Infinity) world.at(trouble.until, () => void this.#post([trouble]));
+    return trouble;
   }
 
-  async #post(problems: readonly Problem[]): Promise<void> {
+  async #post(troubles: readonly Trouble[]): Promise<void> {
     const { trace, world } = this.#universe;
     const [{ now }, tenant] = [world, this.#tenant];
-    const due = problems.filter(({ until }) => now < until + RESOLVED_REPEATED_FOR_MS);
+    const due = troubles.filter(({ until }) => now < until + RESOLVED_REPEATED_FOR_MS);
     const alerts = due.map(({ from, group, name, until }) => ({
       labels: { alertname: group, instance: name.slice(group.length + 1) },
       startsAt: this.#time(from),

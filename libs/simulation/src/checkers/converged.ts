@@ -9,7 +9,7 @@ export const converged: Checker = async ({ universe, lengthMs }) => {
   const nowMs = universe.world.clock.wall();
   const violations: Violation[] = [];
   for (const kind of ['nflog', 'silence'] as const satisfies readonly StateKind[]) {
-    const held = await Promise.all(
+    const kept = await Promise.all(
       universe.alertmanagers.map(async ({ name, disk }) => ({
         name,
         rows: new Map(
@@ -20,9 +20,9 @@ export const converged: Checker = async ({ universe, lengthMs }) => {
         ),
       })),
     );
-    const keys = new Set(held.flatMap(({ rows }) => [...rows.keys()]));
+    const keys = new Set(kept.flatMap(({ rows }) => [...rows.keys()]));
     for (const key of keys) {
-      const versions = new Map(held.map(({ name, rows }) => [name, rows.get(key) ?? 'absent']));
+      const versions = new Map(kept.map(({ name, rows }) => [name, rows.get(key) ?? 'absent']));
       if (new Set(versions.values()).size === 1) continue;
       const newestMs = Math.max(
         ...[...versions.values()].map((version) => 1000 * (Number.parseFloat(version) || 0)),

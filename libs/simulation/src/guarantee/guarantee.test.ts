@@ -73,7 +73,7 @@ const said = (second: number, more: Partial<Message>): Message => ({
   group: 'Down',
   firing: [],
   resolved: [],
-  isReplay: false,
+  isResent: false,
   content: JSON.stringify(more.firing),
   ...more,
 });
@@ -211,7 +211,7 @@ it.each<Case>([
     'resends',
     'a resend that arrives twice',
     { resends: [210_000] },
-    [FIRST, { ...firing(216), isReplay: true }],
+    [FIRST, { ...firing(216), isResent: true }],
   ],
 ])('%s: %s', (verdict, _, { resends = [], ...parts }, messages) => {
   const story: Story = {
@@ -228,7 +228,7 @@ it.each<Case>([
     slowAnswers: [],
     lostAnswers: [],
     reloads: [],
-    messages: messages.filter(({ isReplay }) => !isReplay),
+    messages: messages.filter(({ isResent }) => !isResent),
     ...parts,
   };
   const { violations } = judge({ script: { faults: [], skewsMs: [], resends }, story, messages });

@@ -6,7 +6,7 @@ import {
   HEARTBEAT,
   HEARTBEAT_TIMERS,
   type Mute,
-  type Problem,
+  type Trouble,
   type Timers,
 } from './story.ts';
 
@@ -73,8 +73,8 @@ receivers:
 `;
 }
 
-export function rulesOf(problems: readonly Problem[]): string {
-  const groups = new Set(problems.filter(({ sender }) => sender === 'rule').map(({ group }) => group));
+export function rulesOf(troubles: readonly Trouble[]): string {
+  const groups = new Set(troubles.filter(({ sender }) => sender === 'rule').map(({ group }) => group));
   const rules = [...groups].map((group) => `      - {alert: ${group}, expr: 'problem{group="${group}"}'}\n`);
   return `groups:
   - name: problems

@@ -2,14 +2,14 @@
 import { contains } from '../guarantee/spans.ts';
 import type { Universe } from '../world/universe.ts';
 import type { WebServer } from '../world/virtual-http.ts';
-import type { Problem, SourceOutage } from './story.ts';
+import type { Trouble, SourceOutage } from './story.ts';
 
 const SERIES = 100;
 
 /** Answers the queries of the rules, `vector(1)` and the count of its series. */
 export function dataSource(
   { world }: Universe,
-  problems: readonly Problem[],
+  troubles: readonly Trouble[],
   sourceOutages: readonly SourceOutage[],
 ): WebServer {
   const wallStart = world.clock.wall() - world.now;
@@ -24,7 +24,7 @@ export function dataSource(
       if (query === 'vector(1)') return [sample({}, 1)];
       if (outage === 'empty') return [];
       if (!query.startsWith('problem')) return [sample({}, SERIES)];
-      return problems
+      return troubles
         .filter(({ group }) => query.includes(`"${group}"`))
         .filter(({ episodes }) => episodes.some((each) => contains(each, time * 1000 - wallStart)))
         .map(({ instance }) => sample({ instance }, 1));

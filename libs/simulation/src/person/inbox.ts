@@ -49,7 +49,7 @@ export const inbox =
     for (const said of all) {
       const channel = channelOf(to, said.incident !== undefined);
       messages.push({ at: world.now, answeredAt: world.now, by, via, to, channel, ...said });
-      const kind = `${said.incident === undefined ? 'chat' : 'pager'}${said.isEscalation === true ? ', escalation' : ''}${said.isReplay ? ', replay' : ''}`;
+      const kind = `${said.incident === undefined ? 'chat' : 'pager'}${said.isEscalation === true ? ', escalation' : ''}${said.isResent ? ', replay' : ''}`;
       trace.add(
         'sink',
         `<== ${by}: ${to} (${kind}): firing [${said.firing.join(' ')}] resolved [${said.resolved.join(' ')}]`,
@@ -69,7 +69,7 @@ function readWebhook({ alerts, groupLabels, notice = '' }: Webhook): Said {
     firing: names('firing'),
     resolved: names('resolved'),
     isEscalation: notice.includes('nobody acknowledged'),
-    isReplay: notice.includes('is resent'),
+    isResent: notice.includes('is resent'),
     content: JSON.stringify(alerts.map(({ labels, startsAt, status }) => [labels, startsAt, status])),
   };
 }
@@ -85,7 +85,7 @@ function readSlack({ attachments: [{ footer = '', text = '' }], channel }: Slack
       const firing = names(text).filter((name) => groupOf(name) === group);
       const resolved = names(footer).filter((name) => groupOf(name) === group);
       const content = JSON.stringify([firing, resolved]);
-      return { incident: undefined, group, firing, resolved, isEscalation: false, isReplay: false, content };
+      return { incident: undefined, group, firing, resolved, isEscalation: false, isResent: false, content };
     });
 }
 
@@ -97,7 +97,7 @@ function readEvent({ dedup_key, event_action, payload: { custom_details: details
     firing: event_action === 'trigger' ? names(details.firing) : [],
     resolved: names(details.resolved),
     isEscalation: false,
-    isReplay: false,
+    isResent: false,
     content: JSON.stringify(details),
   };
 }

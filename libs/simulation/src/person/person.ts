@@ -129,12 +129,12 @@ function* resentTwice(
   );
   const seen = new Set<string>();
   const sinceNews = new Map<string, readonly string[]>();
-  for (const { at, content, group, incident, isReplay, to } of messages) {
+  for (const { at, content, group, incident, isResent, to } of messages) {
     if (to !== 'team' || incident !== undefined || !spans.some((span) => contains(span, at))) continue;
     // After other news of its group, a flush may say something again, as it does without a resend.
     const recent = sinceNews.get(group) ?? [];
-    sinceNews.set(group, isReplay ? [...recent, content] : [content]);
-    if (isReplay ? seen.has(content) : recent.includes(content))
+    sinceNews.set(group, isResent ? [...recent, content] : [content]);
+    if (isResent ? seen.has(content) : recent.includes(content))
       yield { at, what: `team's chat got the same message about ${group} twice after a resend` };
     seen.add(content);
   }

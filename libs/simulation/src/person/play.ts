@@ -19,7 +19,7 @@ import {
   type Acknowledgement,
   type Message,
   type Mute,
-  type Problem,
+  type Trouble,
   type SourceOutage,
   type Timers,
 } from './story.ts';
@@ -28,7 +28,7 @@ import { labelsOf, subjectsOf } from './subjects.ts';
 export interface Script {
   readonly lengthMs: number;
   readonly timers: Timers;
-  readonly problems: readonly Problem[];
+  readonly troubles: readonly Trouble[];
   readonly mutes: readonly Mute[];
   readonly sourceOutages: readonly SourceOutage[];
   /** The Prometheus server sends nothing. */
@@ -58,7 +58,7 @@ export interface Played {
 }
 
 const MINUTE_MS = 60_000;
-const BEATING: Problem = {
+const BEATING: Trouble = {
   group: HEARTBEAT,
   instance: 'prometheus',
   sender: 'prometheus',
@@ -67,8 +67,8 @@ const BEATING: Problem = {
 
 export async function play(script: Script, seed: number): Promise<Played> {
   const { faults, topology } = script;
-  const problems = script.hasHeartbeat ? [...script.problems, BEATING] : script.problems;
-  const universe = new Universe({ seed, topology, troubles: [], rules: rulesOf(problems) });
+  const troubles = script.hasHeartbeat ? [...script.troubles, BEATING] : script.troubles;
+  const universe = new Universe({ seed, topology, troubles: [], rules: rulesOf(troubles) });
   const { alertmanagers, web, world } = universe;
   const wallStart = world.clock.wall();
   const wholeMinute = (at: number): number => at - ((wallStart + at) % MINUTE_MS);
@@ -81,9 +81,9 @@ export async function play(script: Script, seed: number): Promise<Played> {
   }
   const messages: Message[] = [];
   web.serve('inbox', inbox(universe, messages));
-  web.serve('prometheus', dataSource(universe, problems, script.sourceOutages));
+  web.serve('prometheus', dataSource(universe, troubles, script.sourceOutages));
   universe.prometheus.start({
-    series: problems
+    series: troubles
       .filter(({ sender }) => sender === 'prometheus')
       .map((each) => ({ labels: labelsOf(each), ...each })),
     targets: script.isBalanced ? 'load-balancer' : 'all',
@@ -103,12 +103,12 @@ export async function play(script: Script, seed: number): Promise<Played> {
     timers: script.timers,
     subjects: subjectsOf(
       universe,
-      { ...script, problems },
+      { ...script, troubles },
       [...timings, ...people.silences],
       people.acknowledgements,
     ),
     // A chat message that says that it is about the past changes nobody's belief. An incident changes anyway.
-    messages: messages.filter(({ incident, isReplay }) => incident !== undefined || !isReplay),
+    messages: messages.filter(({ incident, isResent }) => incident !== undefined || !isResent),
   });
   return { script, universe, story, messages };
 }
@@ -124,8 +124,8 @@ function narrate({ trace, world }: Universe, script: Script, timings: readonly M
     world.at(from, () => trace.add('', `STORY ${what} begins`));
     world.at(until, () => trace.add('', `STORY ${what} ends`));
   };
-  for (const problem of script.problems)
-    for (const episode of problem.episodes) tell(nameOf(problem), episode);
+  for (const trouble of script.troubles)
+    for (const episode of trouble.episodes) tell(nameOf(trouble), episode);
   for (const timing of timings) tell(`mute timing of ${timing.of}`, timing);
   for (const outage of script.sourceOutages) tell(`outage of the data source (${outage.kind})`, outage);
   for (const outage of script.senderOutages) tell('outage of Prometheus', outage);
@@ -178,16 +178,16 @@ class People {
 
   async #acknowledge({ from, until, group }: Script['acknowledgements'][number]): Promise<void> {
     const { trace, world } = this.#universe;
-    for (const problem of this.#script.problems) {
-      if (problem.group !== group || !problem.episodes.some((each) => contains(each, from))) continue;
+    for (const trouble of this.#script.troubles) {
+      if (trouble.group !== group || !trouble.episodes.some((each) => contains(each, from))) continue;
       const answer = await this.#anyReplica()?.post('/api/v2/tocsin/acks', {
-        filter: [`alertname=${group}`, `instance=${problem.instance}`],
+        filter: [`alertname=${group}`, `instance=${trouble.instance}`],
         createdBy: 'nina',
         duration: `${until - from}ms`,
       });
       if (answer === undefined || answer.status >= 300) continue;
-      this.acknowledgements.push({ from: world.now, until, of: nameOf(problem) });
-      trace.add('', `STORY ${nameOf(problem)} is acknowledged until ${until} ms`);
+      this.acknowledgements.push({ from: world.now, until, of: nameOf(trouble) });
+      trace.add('', `STORY ${nameOf(trouble)} is acknowledged until ${until} ms`);
     }
   }
 

@@ -1,7 +1,7 @@
 /** What a world with people is made of. Times are milliseconds since the start of the run, by a clock that is right. */
 import type { Message as Arrived, Mute as Muted, Span, Timers as RouteTimers } from '../guarantee/story.ts';
 
-export interface Problem {
+export interface Trouble {
   /** The alert's name, which is also its group. */
   readonly group: string;
   readonly instance: string;
@@ -50,7 +50,7 @@ export interface Message extends Arrived {
   /** `lead` gets the escalations of `team`. */
   readonly to: 'team' | 'lead' | 'heartbeat';
   /** The message says that it is about the past. */
-  readonly isReplay: boolean;
+  readonly isResent: boolean;
   /** Messages that say the same about the same episodes have equal contents. */
   readonly content: string;
 }
@@ -58,5 +58,5 @@ export interface Message extends Arrived {
 export const channelOf = (to: Message['to'], isPager: boolean): string =>
   `${to}'s ${isPager ? 'pager' : 'chat'}`;
 
-export const nameOf = ({ group, instance }: Pick<Problem, 'group' | 'instance'>): string =>
+export const nameOf = ({ group, instance }: Pick<Trouble, 'group' | 'instance'>): string =>
   `${group}/${instance}`;

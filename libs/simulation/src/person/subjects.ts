@@ -15,7 +15,7 @@ import {
   teamOf,
   type Acknowledgement,
   type Mute,
-  type Problem,
+  type Trouble,
 } from './story.ts';
 
 /** A data source that does not answer is reported after a minute. */
@@ -23,7 +23,7 @@ const OUTAGE_NOTICED_MS = 60_000 + 3 * PROBED_MS;
 /** An evaluation gives up after three queries of 30 seconds. */
 const QUERIES_MS = 100_000;
 
-type Named = Pick<Problem, 'group' | 'instance'>;
+type Named = Pick<Trouble, 'group' | 'instance'>;
 
 export function labelsOf({ group, instance }: Named): Labelled['labels'] {
   const team = teamOf(group);
@@ -32,7 +32,7 @@ export function labelsOf({ group, instance }: Named): Labelled['labels'] {
 
 export function subjectsOf(
   universe: Universe,
-  { problems, sourceOutages, timers, topology }: Script,
+  { troubles, sourceOutages, timers, topology }: Script,
   mutes: readonly Mute[],
   acknowledgements: readonly Acknowledgement[],
 ): readonly Labelled[] {
@@ -44,7 +44,7 @@ export function subjectsOf(
       { name: channelOf('team', false), sendsResolved: true, hasDigest },
       { name: channelOf('team', true), sendsResolved: true, hasDigest: false },
     ];
-    const cause = problems.find((other) => other.group === CAUSE && other.instance === instance);
+    const cause = troubles.find((other) => other.group === CAUSE && other.instance === instance);
     return {
       name: nameOf(each),
       group,
@@ -59,11 +59,11 @@ export function subjectsOf(
       acknowledgements: acknowledgements.filter(({ of }) => of === nameOf(each)),
     };
   };
-  const subjects = problems.map((problem) => ({
-    ...named(problem),
-    ...(problem.sender === 'rule'
-      ? sentByRule(problem.episodes, sourceOutages)
-      : sentByPrometheus(universe, labelsOf(problem))),
+  const subjects = troubles.map((trouble) => ({
+    ...named(trouble),
+    ...(trouble.sender === 'rule'
+      ? sentByRule(trouble.episodes, sourceOutages)
+      : sentByPrometheus(universe, labelsOf(trouble))),
   }));
   if (topology.schedulers === 0) return subjects;
   // The scheduler's heartbeat stops when its data source no longer answers.

@@ -150,22 +150,22 @@ async function thirdCell(stage: CellStage, random: Random): Promise<void> {
 /** The write with which one cell takes a tenant is delayed until the other cell has sent its own. */
 async function race(stage: CellStage, random: Random): Promise<void> {
   const { database, world } = stage.universe;
-  const held: NonNullable<typeof database.heldWrites> = [];
+  const kept: NonNullable<typeof database.delayedWrites> = [];
   const writers = (): readonly (string | undefined)[] => [
     ...new Set(
-      held.map(({ from }) => stage.universe.alertmanagers.find(({ address }) => address === from)?.cell),
+      kept.map(({ from }) => stage.universe.alertmanagers.find(({ address }) => address === from)?.cell),
     ),
   ];
-  database.heldWrites = held;
+  database.delayedWrites = kept;
   stage.kill('c');
-  await world.runUntil(() => held.length > 0, FAILOVER_MS);
+  await world.runUntil(() => kept.length > 0, FAILOVER_MS);
   const wake = stage.pause(writers()[0] ?? 'a');
   await world.runUntil(() => writers().length > 1, FAILOVER_MS);
   stage.expect(writers().length === 2, 'two cells try to take a tenant');
   for (const failure of stage.history.failures) failure.servedAt = world.now + FAILOVER_MS;
-  database.heldWrites = undefined;
+  database.delayedWrites = undefined;
   wake();
-  for (const { arrive } of held) world.timers.after(random.below(5), arrive);
+  for (const { arrive } of kept) world.timers.after(random.below(5), arrive);
   await expectFailover(stage, 'c');
   await stage.run(MINUTE_MS);
 }

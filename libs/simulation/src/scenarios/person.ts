@@ -15,7 +15,7 @@ import {
 import type { Script } from '../person/play.ts';
 import { VALID_MS } from '../guarantee/expectations.ts';
 import type { Span } from '../guarantee/story.ts';
-import { CAUSE, CRITICAL, type Problem } from '../person/story.ts';
+import { CAUSE, CRITICAL, type Trouble } from '../person/story.ts';
 import type { PersonScenario } from '../run.ts';
 import { timings } from '../timings.ts';
 
@@ -49,7 +49,7 @@ function spans(
 function everyday(random: Random, lengthMs: number = LENGTH_MS): Script {
   // In a restless world, the next change soon corrects a missing message, so some worlds must be calm.
   const isRestless = isOneIn(random, 2);
-  const problem = (group: string, instance: string): Problem => ({
+  const trouble = (group: string, instance: string): Trouble => ({
     group,
     instance,
     sender: 'prometheus',
@@ -58,10 +58,10 @@ function everyday(random: Random, lengthMs: number = LENGTH_MS): Script {
       ? spans(random, lengthMs, [60_000, 300_000, lengthMs], [4_000, 60_000, 400_000])
       : spans(random, lengthMs, [300_000, 300_000, 2 * lengthMs], [500_000]),
   });
-  const problems = GROUPS.flatMap((group) =>
-    INSTANCES.slice(0, 1 + random.below(INSTANCES.length)).map((instance) => problem(group, instance)),
+  const troubles = GROUPS.flatMap((group) =>
+    INSTANCES.slice(0, 1 + random.below(INSTANCES.length)).map((instance) => trouble(group, instance)),
   );
-  if (isOneIn(random, 2)) problems.push(problem(CAUSE, pick(random, INSTANCES)));
+  if (isOneIn(random, 2)) troubles.push(trouble(CAUSE, pick(random, INSTANCES)));
   const silences = INSTANCES.filter(() => isOneIn(random, isRestless ? 2 : 6)).flatMap((of) =>
     spans(random, lengthMs, [60_000, 400_000], [600_000]).map((span) => ({
       ...span,
@@ -70,7 +70,7 @@ function everyday(random: Random, lengthMs: number = LENGTH_MS): Script {
       isExpired: isOneIn(random, 2),
     })),
   );
-  const untilResolved = problems.flatMap(({ instance, episodes }) =>
+  const untilResolved = troubles.flatMap(({ instance, episodes }) =>
     episodes
       .filter(({ from, until }) => until - from > MINUTE_MS && isOneIn(random, isRestless ? 6 : 2))
       .map(({ from, until }) => ({
@@ -85,7 +85,7 @@ function everyday(random: Random, lengthMs: number = LENGTH_MS): Script {
     const from = between(random, MINUTE_MS, lengthMs / 2);
     return { kind: 'timing' as const, of, from, until: from + random.below(5 * MINUTE_MS), isExpired: false };
   });
-  const acknowledgements = problems.flatMap(({ group, episodes }) =>
+  const acknowledgements = troubles.flatMap(({ group, episodes }) =>
     episodes
       .filter(() => isOneIn(random, 2))
       .map((episode) => {
@@ -111,7 +111,7 @@ function everyday(random: Random, lengthMs: number = LENGTH_MS): Script {
       notifiesAfterMute: isOneIn(random, 2),
     },
     isBalanced: isOneIn(random, 4),
-    problems,
+    troubles,
     mutes: [...silences, ...untilResolved, ...muteTimings],
     acknowledgements,
     faults: [],
@@ -158,7 +158,7 @@ function withFailingSource(random: Random): Script {
     ...usual,
     topology: { ...usual.topology, schedulers: 1 + random.below(2) },
     // One group keeps its own sender, so that an alert that is held can inhibit one that is not.
-    problems: usual.problems.map((each) => (each.group === GROUPS[0] ? each : { ...each, sender: 'rule' })),
+    troubles: usual.troubles.map((each) => (each.group === GROUPS[0] ? each : { ...each, sender: 'rule' })),
     sourceOutages: [{ kind, from, until }],
   };
   return isOneIn(random, 3) ? { ...script, faults: restarts(random, script) } : script;
@@ -215,9 +215,9 @@ function withClockJumps(random: Random): Script {
 /** No sender states an end, and all replicas pause when an alert times out. */
 function withPausesAtTimeouts(random: Random): Script {
   const script = everyday(random, 20 * MINUTE_MS);
-  const problems = script.problems.map((each) => ({ ...each, timesOut: true }));
+  const troubles = script.troubles.map((each) => ({ ...each, timesOut: true }));
   let calmAt = 0;
-  const faults = problems
+  const faults = troubles
     .flatMap(({ episodes }) => episodes)
     // The last repeat is a whole number of minutes after the start.
     .map(({ from, until }) => until - ((until - from) % (pick(random, [1, 2]) * MINUTE_MS)) + VALID_MS)
@@ -228,7 +228,7 @@ function withPausesAtTimeouts(random: Random): Script {
       calmAt = at + forMs + between(random, MINUTE_MS, 8 * MINUTE_MS);
       return names('am', script.topology.alertmanagers).map((name) => pause(name, at, forMs));
     });
-  return { ...script, problems, faults, hasHeartbeat: false, mutes: [] };
+  return { ...script, troubles, faults, hasHeartbeat: false, mutes: [] };
 }
 
 /** Prometheus sends nothing for minutes or for good. Sometimes the replicas pause again and again meanwhile. */
@@ -276,14 +276,14 @@ function withDamping(random: Random): Script {
   const script: Script = {
     ...usual,
     timers: { ...usual.timers, resolveDelayMs },
-    problems: usual.problems.map((problem) => ({
-      ...problem,
+    troubles: usual.troubles.map((trouble) => ({
+      ...trouble,
       episodes: spans(random, usual.lengthMs, [20_000, 200_000], [resolveDelayMs, resolveDelayMs, 1_200_000]),
     })),
     // Mutes excuse a missing end, so most worlds have none.
     mutes: isOneIn(random, 3) ? usual.mutes : [],
   };
-  const acknowledgements = script.problems.flatMap(({ group, episodes }) =>
+  const acknowledgements = script.troubles.flatMap(({ group, episodes }) =>
     episodes
       .filter(() => isOneIn(random, 4))
       .map(({ from, until }) => ({
@@ -292,17 +292,17 @@ function withDamping(random: Random): Script {
         until: until + 60 * MINUTE_MS,
       })),
   );
-  const trouble = script.topology.alertmanagers > 1 && isOneIn(random, 2) ? partitions : restarts;
-  return { ...script, acknowledgements, faults: isOneIn(random, 5) ? [] : trouble(random, script) };
+  const faultsOf = script.topology.alertmanagers > 1 && isOneIn(random, 2) ? partitions : restarts;
+  return { ...script, acknowledgements, faults: isOneIn(random, 5) ? [] : faultsOf(random, script) };
 }
 
 /** Many groups change together, and the chat of the team gets digests. */
 function withStorms(random: Random): Script {
   const script = everyday(random);
   const waves = spans(random, script.lengthMs, [20_000, 60_000, 300_000], [60_000, 200_000]);
-  const problems = names('Storm', 12).flatMap((name) =>
+  const troubles = names('Storm', 12).flatMap((name) =>
     INSTANCES.filter((instance) => isOneIn(random, instance === CRITICAL ? 4 : 2)).map(
-      (instance): Problem => ({
+      (instance): Trouble => ({
         group: name.replace('-', ''),
         instance,
         sender: 'prometheus',
@@ -317,7 +317,7 @@ function withStorms(random: Random): Script {
   return {
     ...script,
     timers: { ...script.timers, stormPerMinute: 1 + random.below(4) },
-    problems: [...script.problems, ...problems],
+    troubles: [...script.troubles, ...troubles],
   };
 }
 
@@ -334,7 +334,7 @@ export function withRemedies(random: Random): Script {
     ...script,
     lengthMs: 10 * MINUTE_MS,
     timers: { ...script.timers, resolveDelayMs: pick(random, [0.5, 2, 2, 5]) * MINUTE_MS },
-    problems: script.problems.filter(({ group }) => group !== CAUSE),
+    troubles: script.troubles.filter(({ group }) => group !== CAUSE),
     mutes: [],
   };
 }
@@ -342,8 +342,8 @@ export function withRemedies(random: Random): Script {
 /** Most restarts hit a digest that is waiting. */
 function withRemediesAndRestarts(random: Random): Script {
   const script = withRemedies(random);
-  const { problems, timers, topology } = script;
-  const wave = problems.find(({ group, instance }) => !GROUPS.includes(group) && instance !== CRITICAL);
+  const { troubles, timers, topology } = script;
+  const wave = troubles.find(({ group, instance }) => !GROUPS.includes(group) && instance !== CRITICAL);
   let calmAt = 0;
   const faults = (wave?.episodes ?? []).flatMap(({ from }) => {
     const at = from + timers.groupWaitMs + random.below(15_000);

@@ -21,7 +21,7 @@ export class Disk {
   /** Replaces `mode` for the clients with these addresses. */
   readonly modeFor: Map<HostPort, DiskMode> = new Map();
   /** While this is set, writes of texts wait in it, by the address of the client. */
-  heldWrites: { readonly from: HostPort; readonly arrive: () => void }[] | undefined;
+  delayedWrites: { readonly from: HostPort; readonly arrive: () => void }[] | undefined;
   /** Additional time for each access. */
   delayMs = 0;
   readonly #world: VirtualWorld;
@@ -66,8 +66,8 @@ export class Disk {
       load: (...given) => use(() => this.texts.load(...given)),
       write: (...given) =>
         use(async () => {
-          const held = this.heldWrites;
-          if (held !== undefined) await new Promise<void>((arrive) => void held.push({ from, arrive }));
+          const delayed = this.delayedWrites;
+          if (delayed !== undefined) await new Promise<void>((arrive) => void delayed.push({ from, arrive }));
           return this.texts.write(...given);
         }),
       versions: (...given) => use(() => this.texts.versions(...given)),

@@ -90,7 +90,7 @@ export class Universe {
   duplication = 0;
   /** Packets to and from these addresses are held back until they are removed from the set. */
   readonly clogged: Set<HostPort> = new Set();
-  #held: (() => void)[] = [];
+  #kept: (() => void)[] = [];
 
   constructor({ seed, topology, troubles, rules = RULES }: UniverseOptions) {
     this.rules = {
@@ -161,7 +161,7 @@ export class Universe {
       ...inner,
       send: (to, packet) => {
         const go = (): void => inner.send(to, packet);
-        if (this.clogged.has(local) || this.clogged.has(to)) this.#held.push(go);
+        if (this.clogged.has(local) || this.clogged.has(to)) this.#kept.push(go);
         else go();
         if (chance.float() < this.duplication) go();
       },
@@ -170,7 +170,7 @@ export class Universe {
 
   unclog(): void {
     this.clogged.clear();
-    for (const go of this.#held.splice(0)) go();
+    for (const go of this.#kept.splice(0)) go();
   }
 
   start(): void {

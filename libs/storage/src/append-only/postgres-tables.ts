@@ -41,10 +41,10 @@ const topicTable = <K extends LedgerTopic>(topic: K): Table<K> => ({
 const insertHistory = `
   SELECT DISTINCT ON (1, 2, 3, 4) tenant, rule_uid, fingerprint, coalesce((
       SELECT last.at_ms FROM (
-        SELECT * FROM tocsin_rule_history AS held
-        WHERE (held.tenant, held.rule_uid, held.fingerprint) = (change.tenant, change.rule_uid, change.fingerprint)
-          AND held.at_ms > change.since_ms AND held.at_ms <= change.at_ms
-        ORDER BY held.at_ms DESC LIMIT 1
+        SELECT * FROM tocsin_rule_history AS stored
+        WHERE (stored.tenant, stored.rule_uid, stored.fingerprint) = (change.tenant, change.rule_uid, change.fingerprint)
+          AND stored.at_ms > change.since_ms AND stored.at_ms <= change.at_ms
+        ORDER BY stored.at_ms DESC LIMIT 1
       ) AS last WHERE (last.previous, last.current) = (change.previous, change.current)
     ), at_ms), previous, current, dashboard_uid, panel_id, label_hashes, stream, line, schedulers
   FROM (

@@ -54,9 +54,9 @@ export class PacketPipes {
   }
 
   #pipeTo(to: HostPort): Pipe {
-    const held = this.#pipes.get(to);
-    if (held?.isStuck(this.#heardAt.get(held.host) ?? 0) === false) return held;
-    void held?.close();
+    const kept = this.#pipes.get(to);
+    if (kept?.isStuck(this.#heardAt.get(kept.host) ?? 0) === false) return kept;
+    void kept?.close();
     const pipe = new Pipe(this.#deps, to);
     this.#heardAt.set(pipe.host, performance.now());
     return pipe;

@@ -34,7 +34,7 @@ const ENCRYPTED = 0x0a;
 const HEADER_BYTES = 5;
 const MESSAGE_BYTES_MAX = 40 * 1024 * 1024 + OVERHEAD_BYTES;
 /** The maximum size of incomplete messages on all connections together. The address that holds most gives way. */
-const HELD_BYTES_MAX = 96 * 1024 * 1024;
+const BUFFERED_BYTES_MAX = 96 * 1024 * 1024;
 
 const NO_BYTES: Uint8Array = new Uint8Array(0);
 
@@ -72,7 +72,7 @@ function unseal(sealed: Uint8Array, keys: Keys, authenticated: Uint8Array): Uint
 /** `keys` is called for each message, so that keys can be replaced while the cluster runs. */
 export function linkSealing(keys: () => Keys, clusterLabel: string, isOptional = false): LinkSealing {
   const label = Buffer.from(clusterLabel);
-  const memory = new Shares(HELD_BYTES_MAX);
+  const memory = new Shares(BUFFERED_BYTES_MAX);
   /** Members whose last packet was encrypted. Only members with the right key can get into this set. */
   const encrypting = new Set<HostPort>();
   const isSealedTo = (to: HostPort): boolean => !isOptional || encrypting.has(to);

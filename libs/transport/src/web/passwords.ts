@@ -142,7 +142,7 @@ export class Passwords {
 
   #askNext(): void {
     if (this.#current !== undefined || this.#pause !== undefined) return;
-    const checksOf = ({ address }: Waiting): number => this.#queue.heldBy(address);
+    const checksOf = ({ address }: Waiting): number => this.#queue.usedBy(address);
     const [next] = [...this.#waiting.values()].sort((left, right) => checksOf(left) - checksOf(right));
     if (next === undefined) return;
     this.#current = { id: next.question.id, startedAt: performance.now() };

@@ -360,8 +360,8 @@ describe('the OpenAPI document', () => {
     for (const body of [{ template }, { template: '{{' }, { template, filter: ['a=nobody'] }, {}])
       await ask('POST', render, { body: JSON.stringify(body) });
     await ask('POST', render, { body: 'x', headers: { 'content-type': 'text/plain' } });
-    const held = await ask('POST', render, { body: JSON.stringify({ template, filter: ['a=1'] }) });
-    expect(JSON.parse(held.text)).toEqual({ text: 'firing 1', alerts: 1 });
+    const kept = await ask('POST', render, { body: JSON.stringify({ template, filter: ['a=1'] }) });
+    expect(JSON.parse(kept.text)).toEqual({ text: 'firing 1', alerts: 1 });
     for (const path of ['tocsin/me', 'tocsin/audit?caller=a&action=b&object=c&from=&to=&before=z&limit=1']) {
       await ask('GET', path);
       await ask('GET', path, { headers: { accept: 'text/html' } });

@@ -1,11 +1,11 @@
 import type { ShownProblem } from '@tocsin/api';
 import { useEffect, useState, type FocusEvent } from 'react';
-import { held, type Held } from '../shared/problem.ts';
+import { frozen, type Frozen } from '../shared/problem.ts';
 
 /** A pointer that rests this long was left there by somebody who went away. */
 const IDLE_MS = 20_000;
 
-interface HeldList extends Held {
+interface FrozenList extends Frozen {
   readonly showNew: () => void;
   readonly handlers: {
     readonly onPointerMove: () => void;
@@ -16,19 +16,19 @@ interface HeldList extends Held {
 }
 
 /** Rows do not move while somebody points at one, or has chosen one with the keyboard. */
-export function useHeld(latest: readonly ShownProblem[]): HeldList {
+export function useFrozen(latest: readonly ShownProblem[]): FrozenList {
   const [pointedAt, setPointedAt] = useState(0);
   const [isFocused, setFocused] = useState(false);
   const [snapshot, setSnapshot] = useState(latest);
-  const isHeld = isFocused || pointedAt > 0;
-  if (!isHeld && snapshot !== latest) setSnapshot(latest);
+  const isFrozen = isFocused || pointedAt > 0;
+  if (!isFrozen && snapshot !== latest) setSnapshot(latest);
   useEffect(() => {
     if (pointedAt === 0) return undefined;
     const timer = setTimeout(() => setPointedAt(0), IDLE_MS);
     return () => clearTimeout(timer);
   }, [pointedAt]);
   return {
-    ...(isHeld ? held(snapshot, latest) : { problems: latest, gone: new Set<string>(), waiting: 0 }),
+    ...(isFrozen ? frozen(snapshot, latest) : { problems: latest, gone: new Set<string>(), waiting: 0 }),
     showNew: () => setSnapshot(latest),
     handlers: {
       // Once a second is enough to notice that the pointer still moves.

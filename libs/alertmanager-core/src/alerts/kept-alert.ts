@@ -1,19 +1,19 @@
 import type { WallMs } from '@tocsin/kernel';
 import type { Alert } from '@tocsin/model';
 import type { KnownText } from './alert-texts.ts';
-import type { HeldCopy } from '../replication/alert-copy.ts';
+import type { KeptCopy } from '../replication/alert-copy.ts';
 import { markOf } from '../replication/checksums.ts';
 import type { AlertReceivers } from '../groups/group.ts';
 import type { Pool } from '../memory/alert-memory.ts';
 
 /** An alert in memory. `alert` is replaced when it is sent again. */
-export interface HeldAlert {
+export interface KeptAlert {
   readonly alert: Alert;
   /** Cached by listings. Valid only for the dispatcher that created it. */
   receivers: AlertReceivers | undefined;
 }
 
-export class Held implements HeldAlert, HeldCopy {
+export class Kept implements KeptAlert, KeptCopy {
   alert: Alert;
   readonly mark: number;
   changedAt = 0;

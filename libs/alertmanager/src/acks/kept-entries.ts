@@ -6,7 +6,7 @@ import type { DeadLetters } from '../dead-letters/index.ts';
 import type { Acks } from './acks.ts';
 
 /** Keeps the log entries of a group from expiring while an acknowledgement holds back the repeats that replace them. */
-export function keepHeldEntries(
+export function keepEntriesOfAcks(
   tenant: TenantAlertmanager,
   { acks, deadLetters }: { readonly acks: Acks; readonly deadLetters: Pick<DeadLetters, 'openOf'> },
   context: FlushContext,
