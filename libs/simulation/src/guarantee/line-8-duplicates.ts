@@ -24,7 +24,11 @@ export function excuseOf(story: Story, { original, again }: Duplicate): string |
   const stops = processesOf(original).find(({ name }) => name === original.via)?.stops ?? [];
   if (stops.some(({ from, isKilled }) => isKilled && contains(sending, from))) return 'died while sending';
   if (overlapping(pausesOf(original, LONG_PAUSE_MS), sending).length > 0) return 'paused while sending';
-  if (widened(pausesOf(again, OVERDUE_MS), -OVERDUE_MS, REQUEST_MS).some((each) => contains(each, again.at)))
+  // After one pause, a replica catches up before it sends. Only if it pauses again meanwhile does it stop waiting.
+  const isLate = widened(pausesOf(again, OVERDUE_MS), -OVERDUE_MS, REQUEST_MS).some((each) =>
+    contains(each, again.at),
+  );
+  if (isLate && overlapping(pausesOf(again, 0), { from: original.at, until: again.at }).length > 1)
     return 'paused while sending';
   if (overlapping(story.lostAnswers, sending).length > 0) return 'the answer was lost';
   if (again.by !== original.by && again.at <= sending.until && isAnswerOverdue(story, original, again))

@@ -279,6 +279,18 @@ const takeover: Scenario = scenario(
   withLongTurns,
 );
 
+const firstPauses: Scenario = scenario(
+  'first-pauses',
+  'the first alertmanager pauses again and again, and wakes with flushes that its peers have sent',
+  (random, { alertmanagers }) => ({
+    faults: oneByOne(random, [8_000, 15_000], (at) =>
+      pause(alertmanagers[0] ?? '', at, between(random, 5_000, 20_000)),
+    ),
+    slackMs: 30_000,
+  }),
+  withLongTurns,
+);
+
 const firstHangs: Scenario = scenario(
   'first-hangs',
   'the requests of the first alertmanager hang, while the others reach the webhook',
@@ -668,6 +680,7 @@ export const scenarios: readonly AnyScenario[] = [
   slow,
   interrupted,
   takeover,
+  firstPauses,
   firstHangs,
   firstUnreached,
   failing,
