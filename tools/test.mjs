@@ -169,6 +169,7 @@ async function runNightly(minutes = '60') {
   );
   await script('fuzzers', 'tools/fuzz/main.ts', fuzzTime);
   await script('random receivers', 'e2e/requests/main.ts', fuzzTime);
+  await script('planted bugs', 'libs/simulation/src/main.ts', '--mutants');
   await script('new seeds', 'libs/simulation/src/main.ts', '--nightly', `--minutes=${minutes}`);
 }
 

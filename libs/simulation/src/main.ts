@@ -1,10 +1,12 @@
 /**
  * Runs simulations. `npm run sim -- --scenario partition --seed 123 --trace` replays one run. `--seeds 200`
  * plays 200 seeds of each scenario, `--minutes 5` as many as fit into the time, and `--nightly` does that for
- * an hour on every core, with seeds that no earlier night has used.
+ * an hour on every core, with seeds that no earlier night has used. `--mutants` plants bugs in the product, one at a
+ * time, and fails if the seeds of that night miss one.
  */
 import { parseArgs } from 'node:util';
-import { nightly } from './nightly.ts';
+import { huntMutants } from './mutants/hunt.ts';
+import { firstSeedOfTonight, nightly } from './nightly.ts';
 import { run, runTwice, type AnyScenario, type RunReport } from './run.ts';
 import { scenarios } from './scenarios/scenarios.ts';
 import { addTo, idleMechanismsText, textOf, type Tally } from './tally.ts';
@@ -13,12 +15,13 @@ import { timeline } from './timeline.ts';
 const { values } = parseArgs({
   options: {
     scenario: { type: 'string', default: 'all' },
-    seed: { type: 'string', default: '1' },
+    seed: { type: 'string' },
     seeds: { type: 'string' },
     minutes: { type: 'string' },
     trace: { type: 'boolean', default: false },
     twice: { type: 'boolean', default: false },
     nightly: { type: 'boolean', default: false },
+    mutants: { type: 'boolean', default: false },
   },
 });
 
@@ -39,6 +42,9 @@ const numberOf = (option: 'seed' | 'seeds' | 'minutes', otherwise: number): numb
   process.stderr.write(`--${option} ${values[option] ?? ''}: expected a number greater than 0\n`);
   process.exit(2);
 };
+
+if (values.mutants)
+  process.exit((await huntMutants(values.scenario, numberOf('seed', firstSeedOfTonight()))) ? 0 : 1);
 
 const first = numberOf('seed', 1);
 const minutes = numberOf('minutes', values.nightly ? NIGHT_MINUTES : Infinity);
@@ -64,7 +70,7 @@ async function play(): Promise<boolean> {
     const result = {
       scenario: scenario.name,
       seed,
-      isRed: violations.length > 0,
+      violated: [...new Set(violations.map(({ claim }) => claim))],
       notifications,
       excused: excused.length,
       simulatedMs,

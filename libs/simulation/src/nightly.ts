@@ -14,10 +14,12 @@ const PROCESSES_MAX = 100;
  */
 const GRACE_MS = 5 * 60_000;
 
+export const firstSeedOfTonight = (): number => Math.floor(Date.now() / DAY_MS) * SEEDS_EACH * PROCESSES_MAX;
+
 /** Returns false if a process did not end normally. */
 export async function nightly(scenario: string, minutes: number, tally: Tally): Promise<boolean> {
   const processes = Math.min(availableParallelism(), PROCESSES_MAX);
-  const first = Math.floor(Date.now() / DAY_MS) * SEEDS_EACH * PROCESSES_MAX;
+  const first = firstSeedOfTonight();
   process.stdout.write(`${processes} processes for ${minutes} minutes, seeds from ${first}\n`);
   const play = (index: number): Promise<boolean> =>
     new Promise((resolve) => {

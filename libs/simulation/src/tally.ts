@@ -1,10 +1,11 @@
 /** Counts the runs of each scenario, and lists the failed ones. */
+import type { Claim } from './checkers/checker.ts';
 import { MECHANISM_NAMES } from './mechanisms.ts';
 
 export interface RunResult {
   readonly scenario: string;
   readonly seed: number;
-  readonly isRed: boolean;
+  readonly violated: readonly Claim[];
   readonly notifications: number;
   readonly excused: number;
   readonly simulatedMs: number;
@@ -26,7 +27,7 @@ interface Total {
 export type Tally = Map<string, Total>;
 
 export function addTo(tally: Tally, result: RunResult): void {
-  const { scenario, seed, isRed, notifications, excused, simulatedMs, tookMs } = result;
+  const { scenario, seed, violated, notifications, excused, simulatedMs, tookMs } = result;
   const total = tally.get(scenario) ?? {
     seeds: 0,
     notifications: 0,
@@ -42,7 +43,7 @@ export function addTo(tally: Tally, result: RunResult): void {
   total.excused += excused;
   total.simulatedMs += simulatedMs;
   total.tookMs += tookMs;
-  if (isRed) total.red.push(seed);
+  if (violated.length > 0) total.red.push(seed);
   for (const name of result.mechanisms) total.mechanisms.add(name);
 }
 
