@@ -582,8 +582,8 @@ const balancedAndCrashed: Scenario = scenario(
   pushedBy('load-balancer'),
 );
 
-const silentSender: Scenario = scenario(
-  'silent-sender',
+const deadPrometheus: Scenario = scenario(
+  'dead-prometheus',
   'Prometheus is down for longer than its alerts are valid, and a replica may be killed meanwhile',
   (random, { alertmanagers }) => {
     const from = between(random, FIRST_MS, 130_000);
@@ -700,7 +700,7 @@ export const scenarios: readonly AnyScenario[] = [
   ...starvation,
   balanced,
   balancedAndCrashed,
-  silentSender,
+  deadPrometheus,
   unknownReplica,
   rolled,
   anything,
