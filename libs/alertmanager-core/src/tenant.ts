@@ -276,7 +276,10 @@ export class TenantAlertmanager {
     const now = clock.wall();
     inhibitor.gc(now);
     // If a group still has to notify of an alert, the alert must survive a restart, too.
-    const alerts = this.alerts.collectGarbage((fingerprint) => dispatcher.groupsOf(fingerprint).length > 0);
+    // Until the gate opens, restored alerts may not have joined their groups yet.
+    const alerts = this.alerts.collectGarbage(
+      (fingerprint) => !this.isGateOpen || dispatcher.groupsOf(fingerprint).length > 0,
+    );
     this.hooks.report('alerts-deleted', { alerts, now });
     const rows = alerts.map((alert) => {
       const { seconds, nanos } = versionWhenOver(alert);

@@ -183,6 +183,19 @@ describe('a tenant that arrives', () => {
     await alertmanager.run(15 * SECOND);
     expect(alertmanager.decisions('flush-due').map(({ alerts }) => alerts.length)).toEqual([4_100, 4_100]);
   });
+
+  it('notifies of an end that was still due, even if garbage is collected before its groups exist', async () => {
+    const { alertmanager, post, setRunning } = await started();
+    await post(['a']);
+    await alertmanager.run(15 * SECOND);
+    await post(['a'], 0);
+    await setRunning(false);
+    await alertmanager.run(SECOND);
+    await setRunning(true);
+    await alertmanager.settled(alertmanager.service.tenants.collectGarbage());
+    await alertmanager.run(10 * MINUTE);
+    expect(reasons(alertmanager)).toEqual(['first notification', 'all alerts resolved']);
+  });
 });
 
 describe.each([

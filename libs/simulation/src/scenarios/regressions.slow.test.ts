@@ -92,6 +92,7 @@ it.each([
   ],
   ['starved', 20813010016, 'a peer that hung used up the time for leases, so two others sent at once'],
   ['digests', 20813000029, 'the leases of a killed replica outlasted its restart, and delayed notifications'],
+  ['cell-files', 5106, 'garbage was collected just after a move, and took ends that were not yet notified'],
 ] as const)('%s seed %i keeps every promise: %s', async (name, seed, _why) => {
   const scenario = scenarios.find((each) => each.name === name);
   if (scenario === undefined) throw new Error(`there is no scenario ${name}`);
