@@ -71,6 +71,13 @@ const takenAt = (seconds: number): Partial<History> => ({
   ],
 });
 const FROM_BOTH = [FIRING, ...TWICE.slice(1).map((each) => ({ ...each, cell: 'b' }))];
+/** The cell dies a second after a repeat, and the silenced alert is then missing from a list. */
+const unlistedAfter = (seconds: number): string =>
+  judged(
+    [],
+    { silencedAt: 5 * S, firingAt: [10 * S, seconds * S] },
+    { ...listed(seconds + 30, []), failures: down(seconds + 1) },
+  );
 const refusals = [{ at: 100 * S, tenant: 't1', what: '503' }];
 
 it.each([
@@ -88,6 +95,7 @@ it.each([
   ['whose end was accepted', judged([...RIGHT, message(400, 'firing')])],
   ['but the owner is a', judged([{ ...FIRING, cell: 'b' }, RESOLVED])],
   ['is not listed', judged(RIGHT, {}, listed(100, []))],
+  ['is not listed', unlistedAfter(70)],
   ['although it has ended', judged(RIGHT, {}, listed(310, [NAME]))],
   ['a request failed', judged(RIGHT, {}, { refusals, failures: down(50) })],
 ])('finds mistake %#: %s', (what, found) => expect(found).toContain(what));
@@ -100,5 +108,6 @@ it.each([
     'a delay until the repeat after a failover',
     judged([message(140, 'firing'), RESOLVED], {}, { failures: down(15) }),
   ],
+  ['a silenced alert that expires because its last repeat is lost', unlistedAfter(130)],
   ['a request that fails during a failover', judged(RIGHT, {}, { refusals, failures: down(70) })],
 ])('accepts %s', (_, found) => expect(found).toBe(''));

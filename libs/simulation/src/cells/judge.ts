@@ -284,8 +284,10 @@ function* falseListings(view: View): Iterable<Finding> {
         at < (firingAt[1] ?? Infinity) + LAST_SECOND_MS &&
         view.stops.some((stop) => acceptedAt <= stop.at && stop.at < acceptedAt + LAST_SECOND_MS);
       // If the last repeat is lost, the stored end may have passed. Only an alert that was notified is then kept.
-      const repeatedAt = firingAt.findLast((each) => each < at);
-      const whyExpired = trouble.silencedAt === undefined ? undefined : whyUnknown(view, repeatedAt);
+      const repeats = firingAt.filter((each) => each < at);
+      const mayHaveExpired =
+        trouble.silencedAt !== undefined && knownAt(view, repeats.toReversed()) + REPEAT_MS_MAX < at;
+      const whyExpired = mayHaveExpired ? whyUnknown(view, repeats.at(-1)) : undefined;
       const excuse = isCatchingUp || isLeftBehind ? 'only the other replica had it' : whyExpired;
       yield { at, what: `${name} is not listed, although it fires`, excuse };
     }
