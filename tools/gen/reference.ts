@@ -1,4 +1,7 @@
 /** Writes the reference pages from the tables that the programs themselves use. Run by `npm run gen`. */
+import { lintRules } from '@tocsin/alerting';
+import { commonSettings, sourceTypes } from '@tocsin/scheduler-service';
+import { httpStatusOf } from '@tocsin/transport';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -144,7 +147,6 @@ async function writeSpans(): Promise<void> {
 }
 
 async function writeErrors(): Promise<void> {
-  const { httpStatusOf } = await import('@tocsin/transport');
   const statuses = new Map(
     [
       ...readFileSync(join(root, 'libs/transport/src/errors.ts'), 'utf8').matchAll(
@@ -246,7 +248,6 @@ async function writeChecks(): Promise<void> {
 }
 
 async function writeLintRules(): Promise<void> {
-  const { lintRules } = await import('@tocsin/alerting');
   const lines = [
     '# Settings that do not do what was written',
     '',
@@ -281,7 +282,6 @@ async function writeLintRules(): Promise<void> {
 }
 
 async function writeDataSources(): Promise<void> {
-  const { commonSettings, sourceTypes } = await import('@tocsin/scheduler-service');
   const table = (settings: SourceSettings): readonly string[] => [
     '| Setting | Default | Meaning |',
     '| --- | --- | --- |',

@@ -6,7 +6,8 @@ import { decodeSilence } from './silence-codec.ts';
 import { compileMatcher, expireSilence, setSilence } from './silence-change.ts';
 import type { Silence } from './silence.ts';
 import { Silences } from './silences.ts';
-import { alertOf, DAY, HOUR, NOON, settings, silenceOf } from './testing/fixtures.ts';
+import { alertOf, DAY, HOUR, NOON, silenceOf } from './testing/fixtures.ts';
+import { settings } from './testing/silence-settings.ts';
 
 const RETENTION = settings.retentionMs;
 const inDays = (days: number): Instant => instantOf(NOON + days * DAY);

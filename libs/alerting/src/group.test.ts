@@ -10,7 +10,8 @@ import {
   restoredTimer,
 } from './group.ts';
 import { turnDelayMs } from './notification/turn.ts';
-import { alertOf, MINUTE, NOON, routeOf, SECOND } from './testing/fixtures.ts';
+import { alertOf, MINUTE, NOON, SECOND } from './testing/fixtures.ts';
+import { routeOf } from './testing/route-of.ts';
 
 const route = routeOf('{}');
 

@@ -1,7 +1,8 @@
 import { InvariantError } from '@tocsin/kernel';
 import { describe, expect, it } from 'vitest';
 import { muteEnd, MuteHistory, timeMute } from './mute.ts';
-import { NOON, routeOf } from './testing/fixtures.ts';
+import { NOON } from './testing/fixtures.ts';
+import { routeOf } from './testing/route-of.ts';
 
 const intervals = new Map(
   [

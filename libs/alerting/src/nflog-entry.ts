@@ -1,9 +1,7 @@
+import type { ReceiverData, ReceiverDataValue } from '@tocsin/contracts';
 import type { AlertHash, Instant, ReceiverRef } from '@tocsin/model';
 
-/** Encoded as string, int64 or double. */
-export type ReceiverDataValue = string | bigint | number;
-/** Data that an integration keeps for a group, such as `threadTs` for Slack. */
-export type ReceiverData = ReadonlyMap<string, ReceiverDataValue>;
+export type { ReceiverData, ReceiverDataValue };
 
 export interface NflogEntry {
   readonly groupKey: string;

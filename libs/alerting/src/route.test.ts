@@ -3,7 +3,8 @@ import { createMatcher, LabelSet, type Matcher } from '@tocsin/model';
 import { describe, expect, it } from 'vitest';
 import type { RouteNode } from './configuration.ts';
 import { explainRoutes, groupKey, groupLabels, matchRoutes } from './route.ts';
-import { matcherOf, routeOf } from './testing/fixtures.ts';
+import { matcherOf } from './testing/fixtures.ts';
+import { routeOf } from './testing/route-of.ts';
 
 const labelsOf = (labels: Readonly<Record<string, string>>): LabelSet => LabelSet.fromObject(labels);
 const idsOf = (routes: readonly RouteNode[]): string[] => routes.map(({ id }) => id);

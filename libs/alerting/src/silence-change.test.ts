@@ -11,7 +11,8 @@ import {
   type SilenceSettings,
 } from './silence-change.ts';
 import { formatMatcherSets, silenceState, type MatcherSet, type Silence } from './silence.ts';
-import { HOUR, MINUTE, NOON, settings, silenceOf } from './testing/fixtures.ts';
+import { HOUR, MINUTE, NOON, silenceOf } from './testing/fixtures.ts';
+import { settings } from './testing/silence-settings.ts';
 
 const at = (minutes: number): Instant => instantOf(NOON + minutes * MINUTE);
 const NEW_ID = '00000000-0000-4000-8000-0000000000ff';

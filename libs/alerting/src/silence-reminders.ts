@@ -6,48 +6,17 @@
  * way, so everything that prevents duplicates applies to it, too.
  */
 import type { WallMs } from '@tocsin/kernel';
-import {
-  addMs,
-  compareInstants,
-  createMatcher,
-  formatMatchers,
-  formatNanos,
-  instantOf,
-  LabelSet,
-} from '@tocsin/model';
+import { addMs, compareInstants, formatNanos, instantOf, LabelSet } from '@tocsin/model';
 import type { RawAlert } from './alert-set.ts';
-import type { ReceiverConfig, RouteNode } from './configuration.ts';
+import type { ReceiverConfig } from './configuration.ts';
 import { formatMatcherSets, silenceState, type Silence } from './silence.ts';
+import { REMINDER_ALERTNAME } from './configuration/reminder-routes.ts';
 
-const ALERTNAME = 'SilenceEndsSoon';
 /**
  * The alerts are created again before this time is over. A reminder that is no longer needed, because the silence
  * was extended or the setting removed, simply times out.
  */
 const LIFE_MS = 180_000;
-
-/**
- * These routes come before all others, so that no route of the user takes the reminders. Each receiver has one
- * group and is notified once.
- */
-export const reminderRoutes = (root: RouteNode, receivers: readonly ReceiverConfig[]): readonly RouteNode[] =>
-  receivers.flatMap(({ name, silenceReminderMs }) => {
-    if (silenceReminderMs === undefined) return [];
-    const matchers = [createMatcher('alertname', '=', ALERTNAME), createMatcher('receiver', '=', name)];
-    const key = `${root.key}/${formatMatchers(matchers)}`;
-    return [
-      {
-        ...root,
-        id: key,
-        key,
-        receiver: name,
-        matchers,
-        groupBy: new Set(['alertname', 'receiver']),
-        repeatIntervalMs: Math.max(root.repeatIntervalMs, silenceReminderMs),
-        routes: [],
-      },
-    ];
-  });
 
 /** Must be called every minute. Silences that last no longer than the time before the end need no reminder. */
 export function* silenceReminders(
@@ -81,7 +50,7 @@ function reminder(
   return {
     ...times,
     labels: LabelSet.of([
-      ['alertname', ALERTNAME],
+      ['alertname', REMINDER_ALERTNAME],
       ['receiver', receiver],
       ['silence', id],
     ]),

@@ -5,8 +5,9 @@ import { describe, expect, it } from 'vitest';
 import { compileMatcher, expireSilence } from './silence-change.ts';
 import { bytesOfSilence, silenceState, type MatcherSet, type Silence } from './silence.ts';
 import { Silences } from './silences.ts';
-import { HOUR, MINUTE, NOON, settings, silenceOf } from './testing/fixtures.ts';
+import { HOUR, MINUTE, NOON, silenceOf } from './testing/fixtures.ts';
 import { bruteForce, sampleMatchers, sampleNames, sampleValues } from './testing/matcher-samples.ts';
+import { settings } from './testing/silence-settings.ts';
 
 const at = (minutes: number): Instant => instantOf(NOON + minutes * MINUTE);
 const labels = LabelSet.fromObject({ alertname: 'A', team: 'db' });

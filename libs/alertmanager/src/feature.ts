@@ -2,7 +2,8 @@ import type { AlertmanagerCore, CoreFeature } from '@tocsin/alertmanager-core';
 import type { HttpHandler, HttpRequest, Route, RpcHandler, SharedEdits } from '@tocsin/kernel';
 import type { FactsOf, ProblemFactsOf } from './common/facts.ts';
 import type { BoundMethod } from './http/peers.ts';
-import type { Answer, HttpApiDeps, OtherRoute, V2Route } from './http/route.ts';
+import type { HttpApiDeps, OtherRoute, V2Route } from './http/route.ts';
+import type { Answer } from './http/plain-answers.ts';
 
 /** A feature with what it adds to the HTTP API. The functions are called once, after the start of the core. */
 export interface Feature extends CoreFeature {

@@ -20,13 +20,13 @@ import { sharePatternBudget } from '@tocsin/model';
 import { consoleHandler, type ConsoleFiles } from './console/console.ts';
 import { redirectToGrafana } from './console/grafana-links.ts';
 import type { Feature, RouteDeps } from './feature.ts';
-import { fromMimirLayout, pathBeforeBody } from './routing/mimir-api.ts';
-import { Malformed, refusalOf, refused, text } from './http/answer.ts';
+import { Malformed, refusalOf, refused } from './http/answer.ts';
 import { cleanPath } from './http/clean-path.ts';
 import { corsHeaders, isCorsRequest, isOpenToOtherOrigins, preflightOf } from './http/cors.ts';
 import { otherApi, otherRouter } from './http/other-routes.ts';
-import type { Answer } from './http/route.ts';
 import { v2Api, v2Router } from './http/v2-routes.ts';
+import { text, type Answer } from './http/plain-answers.ts';
+import { fromMimirLayout, pathBeforeBody } from './http/mimir-layout.ts';
 
 export function httpApi(
   deps: RouteDeps,

@@ -1,10 +1,10 @@
 export * from './alertmanager.ts';
 export { cleanPath } from './http/clean-path.ts';
 export { meOf } from './access/me-api.ts';
-export { last } from './http/query.ts';
+export { last } from './http/query-values.ts';
 export { consoleHandler, type ConsoleFiles } from './console/console.ts';
 export { endHttpSpan, tracedHttp } from './http/traced-http.ts';
-export { fromMimirLayout } from './routing/mimir-api.ts';
+export { fromMimirLayout } from './http/mimir-layout.ts';
 export { AlertDigest } from './cluster-check/alert-digest.ts';
 export { deadLetterMetrics } from './dead-letters/dead-letter-metrics.ts';
 export { deadLettersOf } from './dead-letters/dead-letters.ts';

@@ -8,7 +8,6 @@ export * from './ip-address.ts';
 export * from './protobuf.ts';
 export * from './protobuf-plain.ts';
 export * from './protobuf-services.ts';
-export { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
 export { AlertmanagerService } from './gen/alertmanager.gen.ts';
 export { CellService } from './gen/cells.gen.ts';
 export { ReceiversService } from './gen/receivers.gen.ts';

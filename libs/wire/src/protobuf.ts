@@ -21,6 +21,8 @@ import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { AppError, messageOf } from '@tocsin/kernel';
 import { NO_BYTES } from './bytes.ts';
 
+export { BinaryReader, BinaryWriter };
+
 export interface ProtoLimits {
   /** Counts the items of all lists and maps of a message together with its unknown fields. */
   readonly itemsMax?: number;

@@ -3,7 +3,7 @@
  * settings come from the tables of the integrations, so new integrations are covered automatically.
  */
 import {
-  grafana,
+  grafanaSchemas,
   integrationSchemas,
   isTextRow,
   loadConfiguration,
@@ -39,10 +39,7 @@ type Planting = (marker: string, fill: Fill) => Settings;
 type Fill = (rows: SettingRows) => Settings;
 
 export function plantedSecrets(deps: PlantingDeps): readonly PlantedSecret[] {
-  const schemas = [
-    ...integrationSchemas.values(),
-    ...Object.values(grafana as Record<string, IntegrationSchema>),
-  ];
+  const schemas = [...integrationSchemas.values(), ...grafanaSchemas.values()];
   const httpSecrets = Object.entries(httpSecretsBy(deps));
   let count = 0;
   return schemas.flatMap((schema, index) => {

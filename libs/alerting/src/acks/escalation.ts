@@ -15,7 +15,7 @@
  *  - New alerts and repeats never postpone an escalation that an earlier alert is waiting for.
  */
 import type { WallMs } from '@tocsin/kernel';
-import { msOf, type Alert, type ReceiverRef } from '@tocsin/model';
+import { msOf, type Alert } from '@tocsin/model';
 import { isEpisodeOver, knownStartOf } from '../episodes.ts';
 import type { FlushAlert } from '../group.ts';
 import { isListed, type NflogEntry } from '../nflog-entry.ts';
@@ -46,18 +46,6 @@ export interface CountdownQuestion extends GroupNow {
   /** The route has `resolve_delay`, so the resolved alerts of the batch may have ended long ago. */
   readonly isDamped?: boolean;
 }
-
-const LOG_SUFFIX = ' (escalation)';
-
-/** Returns the log key of an escalation, which differs from that of a fallback notification to the same receiver. */
-export const escalationRef = ({ groupName, integration, index }: ReceiverRef): ReceiverRef => ({
-  groupName,
-  integration: integration + LOG_SUFFIX,
-  index,
-});
-
-/** Returns the integration that a log entry was sent to, also for an escalation. */
-export const sentTo = ({ integration }: ReceiverRef): string => integration.replace(LOG_SUFFIX, '');
 
 const isFiring = ({ isResolved }: FlushAlert): boolean => !isResolved;
 

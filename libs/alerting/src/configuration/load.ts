@@ -8,7 +8,6 @@
  * Nothing is read from disk here. Templates and secret files are only named, and read where they are used.
  */
 import { ruleRoutes, type RuleSettings } from '../grafana/rule-routes.ts';
-import { reminderRoutes } from '../silence-reminders.ts';
 import { assert } from '@tocsin/kernel';
 import { goQuote, MAX_COMPILE_COST, sharePatternBudget, type MatcherMode } from '@tocsin/model';
 import { Field, DocumentErrors, type DocNode } from '@tocsin/settings';
@@ -40,6 +39,7 @@ import { readTimeIntervals } from './time-intervals.ts';
 import { readTracing } from './tracing.ts';
 import { readWatchdog } from './watchdogs.ts';
 import { withVariables, type Environment } from './variables.ts';
+import { reminderRoutes } from './reminder-routes.ts';
 
 export interface LoadOptions {
   readonly mode: MatcherMode;

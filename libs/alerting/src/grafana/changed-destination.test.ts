@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { contactPointSchema } from '../configuration/contact-point.ts';
 import { isDestination } from './changed-destination.ts';
 import { withKeptSecrets, type ContactPoint, type ContactPointSettings } from './edited-contact-points.ts';
-import * as all from '../integrations/grafana/all.gen.ts';
+import { grafanaSchemas } from '../integrations/index.ts';
 import type { SettingRows } from '../integrations/index.ts';
 
 const MASK = '[REDACTED]';
@@ -56,7 +56,7 @@ it('knows every setting of a contact point that looks like an address, except fo
           ? name
           : [],
     );
-  const names = Object.values(all)
+  const names = [...grafanaSchemas.values()]
     .flat()
     .flatMap(({ name }) => namesIn(contactPointSchema(name, '')?.settings ?? {}));
   expect(names).toContain('kafkaRestProxy');

@@ -4,7 +4,6 @@ import { describeIntegration, type IntegrationDescription } from './description.
 import type { IntegrationSchema } from './setting-rows.ts';
 
 export * from './all.gen.ts';
-export * as grafana from './grafana/all.gen.ts';
 export * from './setting-rows.ts';
 export { describeIntegration } from './description.ts';
 export type { IntegrationDescription, SettingDescription } from './description.ts';

@@ -1,12 +1,10 @@
-/** Values for the tests of this lib. They are not exported. */
+/** Alerts, log entries and silences for tests. */
 import type { WallMs } from '@tocsin/kernel';
 import { addMs, goQuote, instantOf, LabelSet, type Alert, type Matcher, type MatchType } from '@tocsin/model';
-import type { RouteNode } from '../configuration.ts';
 import type { NflogEntry } from '../nflog-entry.ts';
 import { encodeNflogEntry } from '../nflog-codec.ts';
 import type { Silence } from '../silence.ts';
 import { encodeSilence } from '../silence-codec.ts';
-import type { SilenceSettings } from '../silence-change.ts';
 
 /** 2026-11-22T10:00:00Z. */
 export const NOON: WallMs = 1_795_341_600_000;
@@ -44,24 +42,6 @@ export function alertOf(labels: Readonly<Record<string, string>>, over: Partial<
   };
 }
 
-export function routeOf(id: string, over: Partial<RouteNode> = {}): RouteNode {
-  return {
-    id,
-    key: id,
-    receiver: 'team',
-    matchers: [],
-    continue: false,
-    groupBy: new Set(['alertname']),
-    groupWaitMs: 30 * SECOND,
-    groupIntervalMs: 5 * MINUTE,
-    repeatIntervalMs: 4 * HOUR,
-    muteTimeIntervals: [],
-    activeTimeIntervals: [],
-    routes: [],
-    ...over,
-  };
-}
-
 export function entryOf(over: Partial<NflogEntry> = {}): NflogEntry {
   const at = over.at ?? instantOf(NOON);
   const entry = {
@@ -94,13 +74,5 @@ export function silenceOf(over: Partial<Silence> = {}): Silence {
   };
   return { ...silence, bytes: encodeSilence(silence) };
 }
-
-export const settings: SilenceSettings = {
-  retentionMs: 120 * HOUR,
-  maxSilences: 0,
-  maxSilenceSizeBytes: 0,
-  mode: 'fallback',
-  compile: ({ name, type, value }) => matcherOf(name, type, value),
-};
 
 export const hashOf = (index: number): string => index.toString(16).padStart(16, '0');

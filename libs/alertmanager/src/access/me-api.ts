@@ -10,10 +10,11 @@ import {
   type Grant,
   type HttpRequest,
 } from '@tocsin/kernel';
-import type { HttpApiDeps } from '../http/route.ts';
 
-interface Deps extends Pick<HttpApiDeps, 'tenantNameOf' | 'tenantNames'> {
-  readonly parts: { readonly settings: Pick<HttpApiDeps['parts']['settings'], 'isAdminApiEnabled'> };
+interface Deps {
+  readonly parts: { readonly settings: { readonly isAdminApiEnabled?: boolean | undefined } };
+  readonly tenantNameOf: (request: HttpRequest) => string;
+  readonly tenantNames: () => readonly string[];
 }
 
 export function meOf({ parts, tenantNameOf, tenantNames }: Deps, request: HttpRequest): Me {

@@ -4,10 +4,10 @@ import { ACK_NAME_LENGTH_MAX, ACK_NOTE_LENGTH_MAX } from '@tocsin/api';
 import type { HttpResponse, WallMs } from '@tocsin/kernel';
 import type { Alert } from '@tocsin/model';
 import { encodeBase64, encodeUtf8, sha256 } from '@tocsin/wire';
-import { NEVER_KEPT } from '../http/answer.ts';
 import { commonLabelsOf } from './acks-api.ts';
 import { LINK_STYLE } from './link-style.ts';
 import { Markup, markup, userText } from './markup.ts';
+import { NEVER_KEPT } from '../http/plain-answers.ts';
 
 interface LinkView {
   readonly alerts: readonly Alert[];

@@ -13,15 +13,15 @@ import {
   type HttpResponse,
 } from '@tocsin/kernel';
 import { bodyText } from '@tocsin/wire';
-import { NEVER_KEPT } from '../http/answer.ts';
 import { encode, queryOf } from '../http/links.ts';
-import { last } from '../http/query.ts';
 import type { HttpApiDeps, OtherRoute } from '../http/route.ts';
 import type { LinkTarget } from './ack-links.ts';
 import { detailsOf, foreignMembersOf, problemKeyOf, shownAck } from './acks-api.ts';
 import { cookieOf, readForm } from './form.ts';
 import { linkPage, refusalPage } from './link-page.ts';
 import { acksOf, ackStates } from './tenant-acks.ts';
+import { last } from '../http/query-values.ts';
+import { NEVER_KEPT } from '../http/plain-answers.ts';
 
 export const ACK_LINK_PATH = '/ack/{token}';
 const NAME_COOKIE = 'tocsin_ack_name';

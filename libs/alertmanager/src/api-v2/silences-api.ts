@@ -6,7 +6,8 @@ import { silenceCalls, endSilences, storeSilence, type SilenceCall } from '../co
 import { empty, malformed, ok, okJson } from '../http/answer.ts';
 import { jsonList } from '../http/json-slices.ts';
 import { readSilence } from '../http/post-body.ts';
-import type { Answer, HttpApiDeps, V2Route } from '../http/route.ts';
+import type { HttpApiDeps, V2Route } from '../http/route.ts';
+import type { Answer } from '../http/plain-answers.ts';
 
 // Upstream also accepts ids without dashes, although no silence has one.
 const UUID = /^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$/i;

@@ -36,8 +36,7 @@ import {
 } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import { ACK_LINK_PATH } from '../acks/index.ts';
-import { last } from '../http/query.ts';
-import { isAboutCells, type Answer, type HttpApiDeps } from '../http/route.ts';
+import { isAboutCells, type HttpApiDeps } from '../http/route.ts';
 import type { CellMessage } from './cell-links.ts';
 import type { Cells } from './cells.ts';
 import {
@@ -50,6 +49,8 @@ import {
 } from './forwarded-http.ts';
 import { Owners, type OwnerMethod } from './owners.ts';
 import type { CellParts } from './parts.ts';
+import { last } from '../http/query-values.ts';
+import type { Answer } from '../http/plain-answers.ts';
 
 const READ = { deadlineMs: 15_000, isRepeatable: true };
 /** A change that may have been made is not sent again: one silence would become two. */

@@ -6,7 +6,8 @@ import { isInScope, type HttpRequest, type WallMs } from '@tocsin/kernel';
 import { alertJson } from './alert-json.ts';
 import { liveAlerts, liveTest, statusOf, type Status, isSuppressed } from './live-alerts.ts';
 import { suppressionFilter } from './suppression-filter.ts';
-import { filters, flag, last, receiverFilter } from '../http/query.ts';
+import { filters, flag, receiverFilter } from '../http/query.ts';
+import { last } from '../http/query-values.ts';
 
 /** Further words of a search are ignored. */
 const WORDS_MAX = 20;

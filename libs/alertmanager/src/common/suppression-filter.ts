@@ -2,7 +2,8 @@
 import { matchesAll } from '@tocsin/alerting';
 import { isInScope, type HttpRequest } from '@tocsin/kernel';
 import type { LabelSet, MatcherMode } from '@tocsin/model';
-import { all, last, parseFilter } from '../http/query.ts';
+import { parseFilter } from '../http/query.ts';
+import { all, last } from '../http/query-values.ts';
 
 /** `inhibitor` has the labels of the alert that inhibits the one in question. */
 type SuppressionTest = (inhibitor: LabelSet | undefined, isSilenced: boolean) => boolean;

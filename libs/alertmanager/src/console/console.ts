@@ -15,12 +15,11 @@ import {
   type Timers,
 } from '@tocsin/kernel';
 import { decodeUtf8 } from '@tocsin/wire';
-import { NEVER_KEPT, otherMethod, text as textAnswer } from '../http/answer.ts';
 import { rootFrom, type Pair } from '../http/links.ts';
-import type { Answer } from '../http/route.ts';
 import { withCaller } from './first-caller.ts';
 import { redirectOf } from './grafana-links.ts';
 import { PAGES, type ConsolePage } from './pages.ts';
+import { NEVER_KEPT, otherMethod, text as textAnswer, type Answer } from '../http/plain-answers.ts';
 
 /** The files that Vite has built, by path. Compressed ones also exist with `.br` and `.gz`. Empty if it was not built. */
 export type ConsoleFiles = ReadonlyMap<string, Uint8Array>;

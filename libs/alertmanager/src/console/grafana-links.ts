@@ -6,9 +6,9 @@
  */
 import type { HttpRequest, HttpResponse } from '@tocsin/kernel';
 import { formatMatcher, type MatchType } from '@tocsin/model';
-import { NEVER_KEPT } from '../http/answer.ts';
 import { queryOf, rootFrom, type Pair } from '../http/links.ts';
-import { all } from '../http/query.ts';
+import { all } from '../http/query-values.ts';
+import { NEVER_KEPT } from '../http/plain-answers.ts';
 
 type Target = readonly [path: string, query: readonly Pair[]];
 

@@ -11,7 +11,7 @@ import {
   pathOf,
 } from '@tocsin/api';
 import type { HttpRequest } from '@tocsin/kernel';
-import { all, last } from '../http/query.ts';
+import { all, last } from '../http/query-values.ts';
 
 export interface ConsolePage {
   readonly path: RegExp;

@@ -1,6 +1,5 @@
 /** Successful answers of API v2, and its two formats for errors (conformance/spec/alertmanager.md 7.2). */
 import type { AppError, HttpResponse } from '@tocsin/kernel';
-import { compareUtf8 } from '@tocsin/wire';
 
 const always = { 'Cache-Control': 'no-store', Vary: 'Origin' } as const;
 const json = { ...always, 'Content-Type': 'application/json' } as const;
@@ -51,23 +50,6 @@ export const malformed = (
   message: string,
   headers: Readonly<Record<string, string>> = {},
 ): HttpResponse => ({ status, headers: { ...json, ...headers }, body: JSON.stringify({ code, message }) });
-export const text = (
-  status: number,
-  body: string,
-  headers: Readonly<Record<string, string>> = {},
-): HttpResponse => ({
-  status,
-  headers: body === '' ? headers : { 'Content-Type': 'text/plain; charset=utf-8', ...headers },
-  body,
-});
-
-/** As upstream: OPTIONS is answered, other methods are refused, and both answers list the allowed ones. */
-export function otherMethod(method: string, methods: readonly string[]): HttpResponse {
-  const allow = [...methods, 'OPTIONS'].sort(compareUtf8).join(',');
-  return method === 'OPTIONS'
-    ? { status: 200, headers: { Allow: allow }, body: '' }
-    : text(405, 'Method Not Allowed\n', { Allow: allow, 'X-Content-Type-Options': 'nosniff' });
-}
 
 /** Thrown by the readers of bodies when a request does not fit the schema. */
 export class Malformed extends Error {
@@ -111,10 +93,3 @@ export function refusalOf(error: AppError): HttpResponse {
       return refused(403, error.message);
   }
 }
-
-/** With these headers, browsers and proxies do not keep a page. */
-export const NEVER_KEPT = {
-  'Cache-Control': 'no-cache, no-store, must-revalidate',
-  Pragma: 'no-cache',
-  Expires: '0',
-};

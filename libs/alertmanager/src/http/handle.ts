@@ -5,7 +5,8 @@ import { OWN_API_ROOT, type HttpRequest } from '@tocsin/kernel';
 import { bodyText } from '@tocsin/wire';
 import { empty, ok } from './answer.ts';
 import { parseJson } from './post-body.ts';
-import type { Answer, V2Route } from './route.ts';
+import type { V2Route } from './route.ts';
+import type { Answer } from './plain-answers.ts';
 
 export interface Call<E extends Endpoint> {
   /** The parameters and the body, which fit the declaration. */

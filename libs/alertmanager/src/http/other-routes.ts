@@ -12,9 +12,9 @@ import {
   type HttpRequest,
   type HttpResponse,
 } from '@tocsin/kernel';
-import { otherMethod, text } from './answer.ts';
-import { last } from './query.ts';
-import type { Answer, HttpApiDeps, OtherRoute } from './route.ts';
+import type { HttpApiDeps, OtherRoute } from './route.ts';
+import { last } from './query-values.ts';
+import { otherMethod, text, type Answer } from './plain-answers.ts';
 
 const READING = ['GET', 'HEAD'] as const;
 const ANY = ['DELETE', 'GET', 'HEAD', 'PATCH', 'POST', 'PUT'] as const;

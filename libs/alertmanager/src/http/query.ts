@@ -12,18 +12,13 @@ import {
   type Matcher,
   type MatcherMode,
 } from '@tocsin/model';
+import { last, all } from './query-values.ts';
 
 /** Upstream's words in any case; empty or absent gives the default, anything else is false. */
 export function flag(request: HttpRequest, name: string, byDefault: boolean): boolean {
   const value = last(request, name);
   return value === undefined || value === '' ? byDefault : isTrueWord(value);
 }
-
-export const last = (request: HttpRequest, name: string): string | undefined =>
-  request.query.findLast(([key]) => key === name)?.[1];
-
-export const all = (request: HttpRequest, name: string): string[] =>
-  request.query.filter(([key]) => key === name).map(([, value]) => value);
 
 /** Reads the time in the parameter `name`, which may be absent or empty. Throws AppError `invalid`. */
 export const timeOf = (name: string, written = ''): WallMs | undefined =>

@@ -20,6 +20,7 @@ import {
 } from '@tocsin/kernel';
 import type { ValidationTurns } from './validation-turns.ts';
 import { malformed } from './answer.ts';
+import type { Answer } from './plain-answers.ts';
 
 export interface HttpApiDeps {
   readonly core: AlertmanagerCore;
@@ -48,8 +49,6 @@ export interface HttpApiDeps {
 
 /** These routes concern all tenants, so every replica answers them, whichever tenant the request names. */
 export const isAboutCells = (path: string): boolean => path.startsWith(`${OWN_API_ROOT}cells`);
-
-export type Answer = HttpResponse | Promise<HttpResponse>;
 
 /** A route below `/api/v2/`. `handle` makes one from an endpoint. Others are described in `openapi/operations.ts`. */
 export interface V2Route extends Route {

@@ -6,10 +6,11 @@
  */
 import { Router, guarded, type HttpRequest, type HttpResponse, type RouteMatch } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
-import { malformed, okJson, text } from './answer.ts';
+import { malformed, okJson } from './answer.ts';
 import { accepts, hasBody, mediaTypeOf } from './negotiation.ts';
 import { openApiDocument } from './openapi/document.ts';
-import { isAboutCells, refusedCaller, type Answer, type HttpApiDeps, type V2Route } from './route.ts';
+import { isAboutCells, refusedCaller, type HttpApiDeps, type V2Route } from './route.ts';
+import { text, type Answer } from './plain-answers.ts';
 
 const ROOT = '/api/v2/';
 const JSON_TYPE = 'application/json';

@@ -19,7 +19,6 @@ import { integrationErrors, integrationWarnings } from '@tocsin/alertmanager-cor
 import { AppError, orAppError, type HttpRequest } from '@tocsin/kernel';
 import { goQuote } from '@tocsin/model';
 import { documentOf, type DocumentError } from '@tocsin/settings';
-import { last } from '../http/query.ts';
 import type { OtherRoute } from '../http/route.ts';
 import { ignoredFields } from './ignored-fields.ts';
 import { requireVersion } from './parts.ts';
@@ -36,6 +35,7 @@ import {
   routingOf,
   type RoutingDeps,
 } from './routing-request.ts';
+import { last } from '../http/query-values.ts';
 
 const UID = /^[a-zA-Z0-9_-]{1,40}$/;
 /** Each contact point adds a millisecond to every load of the configuration. */

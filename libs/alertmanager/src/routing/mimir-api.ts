@@ -9,7 +9,7 @@
  */
 import { withMasks, withoutMasks } from '@tocsin/alerting';
 import { checkApiLimits } from '@tocsin/alertmanager-core';
-import { AppError, hasRight, type HttpRequest, type HttpResponse, type RouteAccess } from '@tocsin/kernel';
+import { AppError, type HttpRequest, type HttpResponse, type RouteAccess } from '@tocsin/kernel';
 import {
   Field,
   formatDocument,
@@ -19,8 +19,7 @@ import {
   type DocNode,
 } from '@tocsin/settings';
 import { bodyText, userOf } from '@tocsin/wire';
-import { text } from '../http/answer.ts';
-import { requireAdminApi, type Answer, type OtherRoute } from '../http/route.ts';
+import { requireAdminApi, type OtherRoute } from '../http/route.ts';
 import { mayReadSecrets, recordSecretsRead, requireKnownDestinations } from './reading-secrets.ts';
 import {
   apiOwned,
@@ -36,30 +35,8 @@ import {
   type RoutingDeps,
 } from './routing-request.ts';
 import type { Routing } from './routing.ts';
-
-const CONFIGURATION = '/mimir/api/v1/alerts';
-const PREFIX =
-  /^(?:\/mimir\/alertmanager(?=\/api\/v2\/)|\/alertmanager(?=\/api\/v2\/(?!status))|\/mimir(?=\/prometheus\/|\/api\/prom\/))/;
-
-/** Returns the request with the path at which Tocsin serves what a client of Mimir asks for. */
-export function fromMimirLayout(request: HttpRequest): HttpRequest {
-  const { path } = request;
-  if (path === '/api/v1/alerts') return isForMimir(request) ? { ...request, path: CONFIGURATION } : request;
-  return PREFIX.test(path) ? { ...request, path: path.replace(PREFIX, '') } : request;
-}
-
-/** Returns the path of the route that limits the body of a request, before that body can tell what it is for. */
-export const pathBeforeBody = (request: HttpRequest): string =>
-  request.path === '/api/v1/alerts' && hasRight(request.identity, 'edit')
-    ? CONFIGURATION
-    : fromMimirLayout(request).path;
-
-/** Prometheus lists alerts at this path, and old releases of it post a list of alerts there. */
-function isForMimir(request: HttpRequest): boolean {
-  if (request.method !== 'POST') return 'x-scope-orgid' in request.headers;
-  const body = bodyText(request);
-  return !/^\s*\[/.test(body) && ('x-scope-orgid' in request.headers || body.includes('alertmanager_config'));
-}
+import { text, type Answer } from '../http/plain-answers.ts';
+import { MIMIR_CONFIGURATION_PATH } from '../http/mimir-layout.ts';
 
 /** mimirtool only shows the first line. */
 const failure = (status: number, message: string): HttpResponse =>
@@ -72,7 +49,7 @@ export function mimirRoutes(deps: RoutingDeps): readonly OtherRoute[] {
     answer: (request: HttpRequest) => Answer,
   ): OtherRoute => ({
     method,
-    path: CONFIGURATION,
+    path: MIMIR_CONFIGURATION_PATH,
     ...access,
     answer: async (request) => {
       try {

@@ -3,7 +3,8 @@ import { EXPORTED, exportProvisioning, type ExportedSection } from '@tocsin/aler
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import { AppError, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
 import { formatYaml, type ReadDocument } from '@tocsin/settings';
-import { flag, last } from '../http/query.ts';
+import { flag } from '../http/query.ts';
+import { last } from '../http/query-values.ts';
 
 export const EXPORT_PATH: string = `/api/v1/provisioning/{section:${Object.keys(EXPORTED).join('|')}}/export`;
 

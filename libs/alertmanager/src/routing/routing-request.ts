@@ -18,10 +18,11 @@ import {
 } from '@tocsin/kernel';
 import { documentOf, formatDocument, isRecord, type DocNode, type DocumentError } from '@tocsin/settings';
 import { bodyText, encodeUtf8, fnv1a64Hex, userOf } from '@tocsin/wire';
-import { requireAdminApi, type Answer, type HttpApiDeps, type OtherRoute } from '../http/route.ts';
+import { requireAdminApi, type HttpApiDeps, type OtherRoute } from '../http/route.ts';
 import { mayReadSecrets, requireKnownDestinations } from './reading-secrets.ts';
 import { routingDocument, type Routing } from './routing.ts';
 import type { StoredRouting } from './stored-routing.ts';
+import type { Answer } from '../http/plain-answers.ts';
 
 export interface RoutingDeps extends HttpApiDeps {
   /** The routing of tenants that the API owns. Undefined if files own all of them. */

@@ -1,4 +1,4 @@
-import { grafana } from '@tocsin/alerting';
+import { grafanaDingding as schema } from '@tocsin/alerting';
 import { formatForm } from '@tocsin/http-client';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { errcodeDelivery } from '../../../http/errcode-answer.ts';
@@ -12,7 +12,7 @@ const MESSAGE_BYTES_MAX = 20_000;
 /** A longer title would leave no space for the text. */
 const TITLE_CODE_POINTS_MAX = 1024;
 
-export const dingding: IntegrationDefinition = defineIntegration(grafana.dingding, async (job) => {
+export const dingding: IntegrationDefinition = defineIntegration(schema, async (job) => {
   const { settings, notification, context } = job;
   const title = truncateCodePoints(settings.title, TITLE_CODE_POINTS_MAX);
   // Opens the link in the browser instead of a side panel of the client.

@@ -1,4 +1,4 @@
-import { grafana } from '@tocsin/alerting';
+import { grafanaDiscord as schema } from '@tocsin/alerting';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { deliveryOf } from '../../../delivery.ts';
 import { goJson, omitEmpty } from '../../../go-json.ts';
@@ -13,7 +13,7 @@ const TITLE_CODE_POINTS_MAX = 256;
 /** Discord allows ten embeds. The first one contains the message. */
 const IMAGES_MAX = 9;
 
-export const discord: IntegrationDefinition = defineIntegration(grafana.discord, async (job) => {
+export const discord: IntegrationDefinition = defineIntegration(schema, async (job) => {
   const { settings, notification, context } = job;
   const data = grafanaDataOf(job);
   const isInside = settings.use_embed_description;

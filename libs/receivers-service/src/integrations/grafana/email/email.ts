@@ -3,7 +3,7 @@
  *
  * Sends Grafana's mail, which shows the alerts with their links, or a configured text.
  */
-import { grafana } from '@tocsin/alerting';
+import { grafanaEmail as schema } from '@tocsin/alerting';
 import { AppError } from '@tocsin/kernel';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { grafanaDataOf } from '../../../grafana-message.ts';
@@ -15,7 +15,7 @@ import { mailPage } from './mail-page.ts';
 export const NO_MAIL_SERVER =
   'no mail server is configured: set smtp_smarthost and smtp_from in the global section, or use --settings.file with a grafana.ini in which [smtp] is enabled';
 
-export const email: IntegrationDefinition = defineIntegration(grafana.email, async (job) => {
+export const email: IntegrationDefinition = defineIntegration(schema, async (job) => {
   const { settings, rendering, context } = job;
   const server = settings.smarthost === '' ? context.mailServer : mailServerOf(settings);
   if (server === undefined) throw AppError.invalid(NO_MAIL_SERVER);

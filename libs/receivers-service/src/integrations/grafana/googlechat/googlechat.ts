@@ -1,4 +1,4 @@
-import { grafana } from '@tocsin/alerting';
+import { grafanaGooglechat as schema } from '@tocsin/alerting';
 import { localZone } from '@tocsin/model';
 import { timeOfMs } from '@tocsin/templating';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
@@ -14,7 +14,7 @@ const MESSAGE_BYTES_MAX = 32_000;
 /** A longer title would leave no space for the text. */
 const TITLE_CODE_POINTS_MAX = 1024;
 
-export const googlechat: IntegrationDefinition = defineIntegration(grafana.googlechat, async (job) => {
+export const googlechat: IntegrationDefinition = defineIntegration(schema, async (job) => {
   const { settings, context } = job;
   const data = grafanaDataOf(job);
   const now = context.clock.wall();

@@ -1,11 +1,11 @@
-import { grafana } from '@tocsin/alerting';
+import { grafanaJira as schema } from '@tocsin/alerting';
 import { withSlash } from '@tocsin/http-client';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { jsonValueOf } from '../../../deep-template.ts';
 import { fileIssue } from '../../jira/file-issue.ts';
 import { isDocumentApi, issuePlanOf } from '../../jira/issue-plan.ts';
 
-export const jira: IntegrationDefinition = defineIntegration(grafana.jira, (job) => {
+export const jira: IntegrationDefinition = defineIntegration(schema, (job) => {
   const { settings } = job;
   const issue = {
     ...settings,

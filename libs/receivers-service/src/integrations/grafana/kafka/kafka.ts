@@ -4,7 +4,7 @@
  * Writes one record for each notification through a REST proxy. In version 3 of its API, the body of the
  * answer says whether the record was accepted.
  */
-import { grafana } from '@tocsin/alerting';
+import { grafanaKafka as schema } from '@tocsin/alerting';
 import { uriEscape, type HttpAnswer } from '@tocsin/http-client';
 import { decodeUtf8 } from '@tocsin/wire';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
@@ -16,7 +16,7 @@ import { bytes, jsonWithin } from '../../../message-size.ts';
 /** By default, brokers refuse a batch of records above 1 MiB. */
 const RECORD_BYTES_MAX = 1_000_000;
 
-export const kafka: IntegrationDefinition = defineIntegration(grafana.kafka, async (job) => {
+export const kafka: IntegrationDefinition = defineIntegration(schema, async (job) => {
   const { settings, context } = job;
   const data = grafanaDataOf(job);
   const images = imageUrlsOf(data).map((src) => ({ type: 'image', src }));

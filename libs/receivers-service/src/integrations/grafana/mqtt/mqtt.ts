@@ -3,7 +3,7 @@
  *
  * Publishes the notification to an MQTT broker.
  */
-import { contentHash, grafana } from '@tocsin/alerting';
+import { contentHash, grafanaMqtt as schema } from '@tocsin/alerting';
 import { AppError, type HttpTls } from '@tocsin/kernel';
 import {
   defineIntegration,
@@ -13,9 +13,9 @@ import {
 import { goJson } from '../../../go-json.ts';
 import { extendedData } from '../webhook/body.ts';
 
-type Settings = SendJobFor<typeof grafana.mqtt>['settings'];
+type Settings = SendJobFor<typeof schema>['settings'];
 
-export const mqtt: IntegrationDefinition = defineIntegration(grafana.mqtt, async (job) => {
+export const mqtt: IntegrationDefinition = defineIntegration(schema, async (job) => {
   const { settings, request, context } = job;
   const { brokerUrl, topic, retain, message, username, password } = settings;
   if (context.mqtt === undefined) throw AppError.invalid('this receivers service does not support MQTT');

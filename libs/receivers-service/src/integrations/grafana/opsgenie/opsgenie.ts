@@ -1,4 +1,4 @@
-import { grafana } from '@tocsin/alerting';
+import { grafanaOpsgenie as schema } from '@tocsin/alerting';
 import { compareUtf8 } from '@tocsin/wire';
 import {
   defineIntegration,
@@ -18,12 +18,12 @@ import {
 
 const source = 'Grafana';
 
-export const opsgenie: IntegrationDefinition = defineIntegration(grafana.opsgenie, (job) => {
+export const opsgenie: IntegrationDefinition = defineIntegration(schema, (job) => {
   const { apiUrl, apiKey } = job.settings;
   return callOpsgenie(job, apiUrl, apiKey, callsOf(job));
 });
 
-function callsOf(job: SendJobFor<typeof grafana.opsgenie>): readonly Call[] {
+function callsOf(job: SendJobFor<typeof schema>): readonly Call[] {
   const { settings } = job;
   const data = grafanaDataOf(job);
   const alias = job.dedupKey();

@@ -1,9 +1,9 @@
-import { grafana } from '@tocsin/alerting';
+import { grafanaPagerduty as schema } from '@tocsin/alerting';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { grafanaDataOf, imageUrlsOf } from '../../../grafana-message.ts';
 import { postIncident } from '../../pagerduty/event.ts';
 
-export const pagerduty: IntegrationDefinition = defineIntegration(grafana.pagerduty, (job) => {
+export const pagerduty: IntegrationDefinition = defineIntegration(schema, (job) => {
   const { settings } = job;
   const { externalURL, alerts } = grafanaDataOf(job);
   const incident = {

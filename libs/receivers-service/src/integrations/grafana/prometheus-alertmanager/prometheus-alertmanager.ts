@@ -5,7 +5,7 @@
  * sent only once. Firing alerts therefore get an end far in the future. Otherwise they would count as
  * resolved after five minutes.
  */
-import { alertmanagerUrls, grafana } from '@tocsin/alerting';
+import { alertmanagerUrls, grafanaPrometheusAlertmanager as schema } from '@tocsin/alerting';
 import { AppError, onAppError } from '@tocsin/kernel';
 import { formatNanos, instantOf, LabelSet } from '@tocsin/model';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
@@ -17,30 +17,27 @@ import { Targets } from '../../../targets.ts';
 
 const VALID_MS = 86_400_000;
 
-export const prometheusAlertmanager: IntegrationDefinition = defineIntegration(
-  grafana.prometheusAlertmanager,
-  async (job) => {
-    const now = job.context.clock.wall();
-    const body = goJson(job.notification.alerts.map((alert) => postable(alert, now)));
-    const headers = { 'Content-Type': 'application/json' };
-    const post = (url: string): Promise<Delivery> =>
-      job
-        .send({ method: 'POST', url: `${url}/api/v2/alerts`, headers, body })
-        .then((answer) => deliveryOf(answer, now))
-        .catch(onAppError(failureOf));
-    const urls = alertmanagerUrls(job.settings.url);
-    if (urls.length === 0) return failureOf(AppError.invalid('url contains no address'));
-    const targets = new Targets(job.request);
-    const answers = await Promise.all(
-      targets.lacking(urls).map(async (url) => ({ url, delivery: await post(url) })),
-    );
-    for (const { url, delivery } of answers) {
-      if (delivery.status === 'delivered') targets.onReached(url);
-      else targets.onFailed(delivery);
-    }
-    return targets.delivery(answers[0]?.delivery.statusCode ?? 0);
-  },
-);
+export const prometheusAlertmanager: IntegrationDefinition = defineIntegration(schema, async (job) => {
+  const now = job.context.clock.wall();
+  const body = goJson(job.notification.alerts.map((alert) => postable(alert, now)));
+  const headers = { 'Content-Type': 'application/json' };
+  const post = (url: string): Promise<Delivery> =>
+    job
+      .send({ method: 'POST', url: `${url}/api/v2/alerts`, headers, body })
+      .then((answer) => deliveryOf(answer, now))
+      .catch(onAppError(failureOf));
+  const urls = alertmanagerUrls(job.settings.url);
+  if (urls.length === 0) return failureOf(AppError.invalid('url contains no address'));
+  const targets = new Targets(job.request);
+  const answers = await Promise.all(
+    targets.lacking(urls).map(async (url) => ({ url, delivery: await post(url) })),
+  );
+  for (const { url, delivery } of answers) {
+    if (delivery.status === 'delivered') targets.onReached(url);
+    else targets.onFailed(delivery);
+  }
+  return targets.delivery(answers[0]?.delivery.statusCode ?? 0);
+});
 
 const postable = (alert: ShownAlert, now: number): Parameters<typeof goJson>[0] => {
   const image = alert.annotations.get('__alert_image_url__');

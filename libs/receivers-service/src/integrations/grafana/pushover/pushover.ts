@@ -1,4 +1,4 @@
-import { grafana } from '@tocsin/alerting';
+import { grafanaPushover as schema } from '@tocsin/alerting';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { deliveryOf } from '../../../delivery.ts';
 import { ruleListUrl } from '../../../grafana-message.ts';
@@ -9,7 +9,7 @@ import { PUSHOVER_URL, repetitionOf, withinLimits } from '../../pushover/message
 /** Messages with this priority are repeated until somebody acknowledges them. */
 const EMERGENCY = 2;
 
-export const pushover: IntegrationDefinition = defineIntegration(grafana.pushover, async (job) => {
+export const pushover: IntegrationDefinition = defineIntegration(schema, async (job) => {
   const { settings, notification, context } = job;
   const isFiring = notification.status === 'firing';
   const priority = isFiring ? settings.priority : settings.okPriority;

@@ -1,4 +1,4 @@
-import { grafana } from '@tocsin/alerting';
+import { grafanaSensugo as schema } from '@tocsin/alerting';
 import { uriEscape } from '@tocsin/http-client';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { deliveryOf } from '../../../delivery.ts';
@@ -11,7 +11,7 @@ const INTERVAL = 86_400;
 /** The default of Sensu's `api-request-limit`. */
 const EVENT_BYTES_MAX = 512_000;
 
-export const sensugo: IntegrationDefinition = defineIntegration(grafana.sensugo, async (job) => {
+export const sensugo: IntegrationDefinition = defineIntegration(schema, async (job) => {
   const { settings, context } = job;
   const data = grafanaDataOf(job);
   const now = context.clock.wall();

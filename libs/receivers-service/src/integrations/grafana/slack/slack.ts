@@ -1,4 +1,4 @@
-import { grafana } from '@tocsin/alerting';
+import { grafanaSlack as schema } from '@tocsin/alerting';
 import { commaSeparated } from '@tocsin/kernel';
 import { CHAT_ANSWER_BYTES_MAX } from '../../../http/chat-answer.ts';
 import {
@@ -16,9 +16,9 @@ import { attachmentText } from '../../slack/attachment-text.ts';
 const TITLE_CODE_POINTS_MAX = 1024;
 const FOOTER_CODE_POINTS_MAX = 300;
 
-type SlackJob = SendJobFor<typeof grafana.slack>;
+type SlackJob = SendJobFor<typeof schema>;
 
-export const slack: IntegrationDefinition = defineIntegration(grafana.slack, async (job) => {
+export const slack: IntegrationDefinition = defineIntegration(schema, async (job) => {
   const { settings, context } = job;
   const url = settings.url || settings.endpointUrl;
   const answer = await postText(job, url, goJson(messageOf(job)), {

@@ -1,10 +1,10 @@
-import { grafana } from '@tocsin/alerting';
+import { grafanaTeams as schema } from '@tocsin/alerting';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { grafanaDataOf, imageUrlsOf, ruleListUrl } from '../../../grafana-message.ts';
 import { postText } from '../../../http/post-json.ts';
 import { teamsDelivery, teamsMessage, teamsTitle } from '../../msteams/teams-message.ts';
 
-export const teams: IntegrationDefinition = defineIntegration(grafana.teams, async (job) => {
+export const teams: IntegrationDefinition = defineIntegration(schema, async (job) => {
   const { settings, notification, context } = job;
   const data = grafanaDataOf(job);
   const title = teamsTitle(settings.title);

@@ -1,4 +1,4 @@
-import { grafana } from '@tocsin/alerting';
+import { grafanaTelegram as schema } from '@tocsin/alerting';
 import type { HttpAnswer } from '@tocsin/http-client';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { deliveryOf, errorAfterDelivery } from '../../../delivery.ts';
@@ -11,7 +11,7 @@ import { chatPoster, sendToTelegram, type TelegramFields } from '../../telegram/
 /** Telegram allows 20 messages per minute in a chat. */
 const IMAGES_MAX = 10;
 
-export const telegram: IntegrationDefinition = defineIntegration(grafana.telegram, async (job) => {
+export const telegram: IntegrationDefinition = defineIntegration(schema, async (job) => {
   const { settings } = job;
   const bot = `https://api.telegram.org/bot${settings.bottoken}`;
   const place = {

@@ -1,4 +1,4 @@
-import { grafana } from '@tocsin/alerting';
+import { grafanaThreema as schema } from '@tocsin/alerting';
 import { formatForm } from '@tocsin/http-client';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { deliveryOf } from '../../../delivery.ts';
@@ -12,7 +12,7 @@ const TEXT_BYTES_MAX = 3500;
 const TITLE_BYTES_MAX = 1024;
 const API_URL = 'https://msgapi.threema.ch/send_simple';
 
-export const threema: IntegrationDefinition = defineIntegration(grafana.threema, async (job) => {
+export const threema: IntegrationDefinition = defineIntegration(schema, async (job) => {
   const { settings, context } = job;
   const data = grafanaDataOf(job);
   const images = imageUrlsOf(data).map((url) => `*Image:* ${url}\n`);

@@ -1,4 +1,4 @@
-import { grafana } from '@tocsin/alerting';
+import { grafanaVictorops as schema } from '@tocsin/alerting';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { deliveryOf } from '../../../delivery.ts';
 import { goJson } from '../../../go-json.ts';
@@ -8,7 +8,7 @@ import { codePoints, textWithin } from '../../../message-size.ts';
 
 const DESCRIPTION_CODE_POINTS_MAX = 20_480;
 
-export const victorops: IntegrationDefinition = defineIntegration(grafana.victorops, async (job) => {
+export const victorops: IntegrationDefinition = defineIntegration(schema, async (job) => {
   const { settings, context } = job;
   const data = grafanaDataOf(job);
   const now = context.clock.wall();

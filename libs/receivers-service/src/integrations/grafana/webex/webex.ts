@@ -1,4 +1,4 @@
-import { grafana } from '@tocsin/alerting';
+import { grafanaWebex as schema } from '@tocsin/alerting';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { deliveryOf } from '../../../delivery.ts';
 import { goJson, omitEmpty } from '../../../go-json.ts';
@@ -8,7 +8,7 @@ import { bytes, textWithin } from '../../../message-size.ts';
 
 const MESSAGE_BYTES_MAX = 4096;
 
-export const webex: IntegrationDefinition = defineIntegration(grafana.webex, async (job) => {
+export const webex: IntegrationDefinition = defineIntegration(schema, async (job) => {
   const { settings, context } = job;
   // A message can contain only one file.
   const [image] = imageUrlsOf(grafanaDataOf(job));

@@ -4,13 +4,13 @@
  * Sends Grafana's webhook, which differs from Alertmanager's: it has another body, a configurable method and
  * a signature.
  */
-import { grafana } from '@tocsin/alerting';
+import { grafanaWebhook as schema } from '@tocsin/alerting';
 import { hmacSha256 } from '@tocsin/wire';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { deliveryOf } from '../../../delivery.ts';
 import { grafanaBody } from './body.ts';
 
-export const webhook: IntegrationDefinition = defineIntegration(grafana.webhook, async (job) => {
+export const webhook: IntegrationDefinition = defineIntegration(schema, async (job) => {
   const { settings, request, context } = job;
   if (settings.url === 'grafana://noop') return { status: 'delivered', statusCode: 0 };
   const now = context.clock.wall();

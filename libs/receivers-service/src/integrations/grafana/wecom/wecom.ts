@@ -1,4 +1,4 @@
-import { grafana } from '@tocsin/alerting';
+import { grafanaWecom as schema } from '@tocsin/alerting';
 import { withSlash } from '@tocsin/http-client';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { errcodeDelivery } from '../../../http/errcode-answer.ts';
@@ -8,7 +8,7 @@ import { bytes, textWithin } from '../../../message-size.ts';
 
 const ROBOT_MARKDOWN_BYTES_MAX = 4096;
 
-export const wecom: IntegrationDefinition = defineIntegration(grafana.wecom, async (job) => {
+export const wecom: IntegrationDefinition = defineIntegration(schema, async (job) => {
   const { settings, context } = job;
   const { title, message, msgtype } = settings;
   const whole = msgtype === 'markdown' ? `# ${title}\n${message}\n` : `${title}\n${message}`;
