@@ -7,7 +7,9 @@ const LATER_RINGS = '**/*.{slow,system,nightly}.test.ts';
 const systemTests = (...names: readonly string[]): string[] => names.map((name) => `${name}.system.test.ts`);
 
 /** These run alone, because they need all cores or expect that no replica stalls. */
-const alone = systemTests('drop-in', 'install', 'partition', 'scale', 'why').map((name) => `e2e/**/${name}`);
+const alone = systemTests('drop-in', 'install', 'partition', 'scale', 'why').map(
+  (name) => `tests/e2e/**/${name}`,
+);
 /** These take longest, so they begin first. Otherwise one of them would run at the end beside idle cores. */
 const longest = new Set([
   'tutorial.slow.test.ts',
@@ -24,27 +26,33 @@ const longest = new Set([
 ]);
 /** The corpus is not part of the repository. `CORPUS_DIR=none` says that a machine cannot have it. */
 const withoutCorpus =
-  process.env['CORPUS_DIR'] === 'none' ? ['tools/conformance/corpus*', 'e2e/**/corpus*'] : [];
+  process.env['CORPUS_DIR'] === 'none' ? ['tests/conformance/src/corpus*', 'tests/e2e/**/corpus*'] : [];
 
 /** Adapters may leave real timers behind, and the simulator forbids them, so these get processes of their own. */
-const separate = ['runtime', 'simulation', 'storage', 'transport'];
+const separate = [
+  'libs/cluster/adapters',
+  'libs/shared/runtime',
+  'libs/shared/storage',
+  'libs/shared/transport',
+  'tests/simulation',
+];
 /** Returns the projects of tests that start no processes of ours. */
 const inProcess = (name: string, files: string, exclude: readonly string[]) => [
   {
     name,
-    include: [`{apps,libs}/*/src/**/${files}`],
-    exclude: [...exclude, ...separate.map((lib) => `libs/${lib}/**`)],
+    include: [`{apps,libs}/**/src/**/${files}`],
+    exclude: [...exclude, '**/node_modules/**', ...separate.map((root) => `${root}/**`)],
     // Fewer garbage collections save a tenth of the time.
     execArgv: ['--max-semi-space-size=64'],
   },
-  ...separate.map((lib) => ({
-    name: `${name}-${lib}`,
-    include: [`libs/${lib}/src/**/${files}`],
+  ...separate.map((root) => ({
+    name: `${name}-${basename(root)}`,
+    include: [`${root}/src/**/${files}`],
     exclude: [...exclude],
   })),
   {
     name: `${name}-tools`,
-    include: [`tools/**/${files}`],
+    include: [`{tools,tests/conformance}/**/${files}`],
     exclude: [...exclude, 'tools/tidy/**', '**/node_modules/**'],
     // The fuzzers measure the heap of their process.
     isolate: name === 'slow',
@@ -57,15 +65,15 @@ const units = [
 ];
 /** Tests with real processes wait most of the time, so there are more workers than cores. */
 const withProcesses = [
-  { name: 'e2e', include: ['e2e/**/*.test.ts'], exclude: [LATER_RINGS], maxWorkers: 2 },
+  { name: 'e2e', include: ['tests/{e2e,bench}/**/*.test.ts'], exclude: [LATER_RINGS], maxWorkers: 2 },
   {
     name: 'system',
-    include: ['{apps,e2e,libs,tools}/**/*.system.test.ts', 'e2e/**/*.slow.test.ts'],
+    include: ['{apps,libs,tests,tools}/**/*.system.test.ts', 'tests/{e2e,bench}/**/*.slow.test.ts'],
     exclude: [...alone, ...withoutCorpus, '**/node_modules/**'],
     maxWorkers: 4,
   },
   { name: 'system-alone', include: alone, maxWorkers: 1 },
-  { name: 'nightly', include: ['e2e/**/*.nightly.test.ts'], maxWorkers: 1 },
+  { name: 'nightly', include: ['tests/{e2e,bench}/**/*.nightly.test.ts'], maxWorkers: 1 },
 ];
 
 class LongestFirst extends BaseSequencer {
@@ -85,7 +93,9 @@ export default defineConfig({
     hookTimeout: 180_000,
     // Node.js loads the code under test itself, which takes a fraction of the time that Vite needs.
     execArgv: ['--conditions=@tocsin/source', `--import=${import.meta.resolve('tsx')}`],
-    server: { deps: { external: [/\/(?:apps|libs)\/[^/]+\/src\/.*(?<!\.test)\.ts$/] } },
+    server: {
+      deps: { external: [/\/(?:(?:apps|libs)(?:\/[^/]+){1,2}|tests\/simulation)\/src\/.*(?<!\.test)\.ts$/] },
+    },
     sequence: { sequencer: LongestFirst },
     projects: [
       ...units.map((project) => ({ extends: true as const, test: { isolate: false, ...project } })),

@@ -1,7 +1,7 @@
 // An esbuild plugin: what is imported from a lib comes from the file that has it, not through the lib's
 // index.ts. esbuild splits code by what a file reaches, used or not, and an index reaches its whole lib:
 // each command of tocsin would load everything.
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -12,13 +12,15 @@ const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 export const directImports = {
   name: 'direct-imports',
   async setup({ onLoad }) {
-    const libs = readdirSync(join(root, 'libs')).filter((name) =>
-      existsSync(join(root, 'libs', name, 'src/index.ts')),
-    );
+    const { references } = JSON.parse(readFileSync(join(root, 'tsconfig.json'), 'utf8'));
+    const libs = references
+      .map(({ path }) => path)
+      .filter((path) => path.startsWith('./libs/') && existsSync(join(root, path, 'src/index.ts')));
+    const nameOf = (lib) => JSON.parse(readFileSync(join(root, lib, 'package.json'), 'utf8')).name;
     const places = new Map(
-      await Promise.all(libs.map(async (name) => [`@tocsin/${name}`, await exportsOf(`libs/${name}/src`)])),
+      await Promise.all(libs.map(async (lib) => [nameOf(lib), await exportsOf(join(lib, 'src'))])),
     );
-    onLoad({ filter: /\/(?:apps|libs)\/[^/]+\/src\/.*\.ts$/ }, async ({ path }) => {
+    onLoad({ filter: /\/(?:apps|libs)(?:\/[^/]+){1,2}\/src\/.*\.ts$/ }, async ({ path }) => {
       const source = await readFile(path, 'utf8');
       const contents = source.replace(
         /^(import|export) \{([^}]*)\} from '(@tocsin\/[\w-]+)';/gm,

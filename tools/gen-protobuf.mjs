@@ -1,4 +1,4 @@
-// Makes libs/wire/src/gen from proto/, with buf and protoc-gen-es. `npm run gen` runs it.
+// Makes libs/shared/contracts/src/gen from proto/, with buf and protoc-gen-es. `npm run gen` runs it.
 // The files are renamed to *.gen.ts, which our checks skip, and lose the comments that repeat the .proto files.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 const root = join(import.meta.dirname, '..');
-const outDir = join(root, 'libs/wire/src/gen');
+const outDir = join(root, 'libs/shared/contracts/src/gen');
 const scratch = mkdtempSync(join(tmpdir(), 'tocsin-protobuf-'));
 const plugin = {
   local: [process.execPath, 'node_modules/@bufbuild/protoc-gen-es/bin/protoc-gen-es'],

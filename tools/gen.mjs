@@ -9,11 +9,9 @@ import { fileURLToPath } from 'node:url';
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 const isCheck = process.argv.includes('--check');
 const outputs = [
-  'libs/wire/src/gen',
-  'libs/alerting/src/integrations',
-  'libs/alerting/src/integrations/grafana',
-  'libs/receivers-service/src/integrations',
-  'libs/receivers-service/src/integrations/grafana',
+  'libs/shared/contracts/src/gen',
+  'libs/receivers/src/integrations',
+  'libs/receivers/src/integrations/grafana',
   'deploy/helm/tocsin/files/mixin',
   'deploy/kubernetes/base',
   'deploy/mixin',

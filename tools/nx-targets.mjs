@@ -1,25 +1,27 @@
 // A workspace-local Nx plugin: every package gets the same targets, so that a package is nothing but
 // package.json, tsconfig.json and src/.
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 
-const tsc = 'node ../../node_modules/typescript-native/bin/tsc -b';
-const oxlint = (root, paths) => `oxlint -c ${root}.oxlintrc.json --type-aware --deny-warnings ${paths}`;
+const topOf = (root) => relative(root, '.');
+const tsc = (root) => `node ${topOf(root)}/node_modules/typescript-native/bin/tsc -b`;
+const oxlint = (root, paths) =>
+  `oxlint -c ${topOf(root)}/.oxlintrc.json --type-aware --deny-warnings ${paths}`;
 const testsIn = (root) => `vitest run ${root}/ --project 'unit*' --project e2e --passWithNoTests`;
 const inPackage = (command) => ({ command, options: { cwd: '{projectRoot}' } });
 
 function librarySuite(root) {
   return {
-    build: inPackage(tsc),
-    lint: inPackage(oxlint('../../', 'src')),
+    build: inPackage(tsc(root)),
+    lint: inPackage(oxlint(root, 'src')),
     test: { command: testsIn(root) },
   };
 }
 
 function appSuite(root, hasMain) {
   return {
-    build: inPackage(tsc),
-    lint: inPackage(oxlint('../../', 'src')),
+    build: inPackage(tsc(root)),
+    lint: inPackage(oxlint(root, 'src')),
     test: { command: testsIn(root) },
     ...(hasMain && {
       bundle: {
@@ -32,17 +34,17 @@ function appSuite(root, hasMain) {
 
 function testSuite(root) {
   return {
-    lint: inPackage(oxlint('../', '.')),
+    lint: inPackage(oxlint(root, '.')),
     test: {
       command: testsIn(root),
-      ...(root === 'e2e' && { dependsOn: [{ target: 'bundle', projects: ['tag:type:app'] }] }),
+      ...(root === 'tests/e2e' && { dependsOn: [{ target: 'bundle', projects: ['tag:type:app'] }] }),
     },
   };
 }
 
 export const name = 'tocsin-targets';
 export const createNodesV2 = [
-  '{apps/*,libs/*,tools,e2e}/package.json',
+  '{apps/*,libs/*,libs/*/*,tests/*,tools}/package.json',
   (files, _options, context) =>
     files.map((file) => {
       const root = dirname(file);
@@ -51,7 +53,7 @@ export const createNodesV2 = [
       const hasMain = existsSync(join(context.workspaceRoot, root, 'src/main.ts'));
       const targets = isApp
         ? appSuite(root, hasMain)
-        : root.startsWith('libs/')
+        : root.startsWith('libs/') || root === 'tests/simulation'
           ? librarySuite(root)
           : testSuite(root);
       const project = { root, name: packageName, projectType: isApp ? 'application' : 'library', targets };

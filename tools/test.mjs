@@ -22,7 +22,13 @@ const slowestShown = 10;
 /** The tests of `npm test` find only these programs, so that a test that needs another one fails on every machine. */
 const basicPrograms = ['bash', 'cat', 'env', 'git', 'mkdir', 'npm', 'rm', 'sh'];
 /** Nearly every change affects these projects. `quick` tests them only if they were edited. */
-const slowProjects = { simulation: 'libs/simulation/', tools: 'tools/', e2e: 'e2e/' };
+const slowProjects = {
+  bench: 'tests/bench/',
+  conformance: 'tests/conformance/',
+  e2e: 'tests/e2e/',
+  simulation: 'tests/simulation/',
+  tools: 'tools/',
+};
 
 /**
  * The budget is for two idle cores, and a ring that exceeds it does not fail. A step is ended after `stepMinutesMax`,
@@ -168,9 +174,9 @@ async function runNightly(minutes = '60') {
     { EXAMPLES: 'new' },
   );
   await script('fuzzers', 'tools/fuzz/main.ts', fuzzTime);
-  await script('random receivers', 'e2e/requests/main.ts', fuzzTime);
-  await script('planted bugs', 'libs/simulation/src/main.ts', '--mutants');
-  await script('new seeds', 'libs/simulation/src/main.ts', '--nightly', `--minutes=${minutes}`);
+  await script('random receivers', 'tests/e2e/requests/main.ts', fuzzTime);
+  await script('planted bugs', 'tests/simulation/src/main.ts', '--mutants');
+  await script('new seeds', 'tests/simulation/src/main.ts', '--nightly', `--minutes=${minutes}`);
 }
 
 function nx(title, targets, command = ['run-many']) {

@@ -1,4 +1,4 @@
-/** What the Helm chart renders and refuses. `e2e/install/install.system.test.ts` runs it. */
+/** What the Helm chart renders and refuses. `tests/e2e/install/install.system.test.ts` runs it. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

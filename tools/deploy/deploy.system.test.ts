@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { readProject, servicesOf, setUps } from '../../e2e/deploy/compose.ts';
+import { readProject, servicesOf, setUps } from '../../tests/e2e/deploy/compose.ts';
 import { condaProgram, hasCondaPrograms } from '../conda-programs.mjs';
 import { rootDir } from '../tidy/house.ts';
 import { read, commandErrors } from './command-lines.contract.ts';

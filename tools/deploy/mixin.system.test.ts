@@ -1,5 +1,5 @@
 /**
- * Runs `promtool test rules` on the shipped alerts. `e2e/diagnosis/mixin.system.test.ts` checks the metrics of real
+ * Runs `promtool test rules` on the shipped alerts. `tests/e2e/diagnosis/mixin.system.test.ts` checks the metrics of real
  * processes.
  */
 import { spawnSync } from 'node:child_process';

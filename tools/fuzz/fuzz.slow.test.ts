@@ -1,5 +1,5 @@
 /** A short run of every fuzz target from fixed seeds, the seeds that everybody tries first, and what was found once. */
-import { TestAlertmanager } from '@tocsin/alertmanager/testing';
+import { TestAlertmanager } from '@tocsin/alertmanager-features/testing';
 import { captureLogger } from '@tocsin/kernel/testing';
 import { readYaml } from '@tocsin/runtime';
 import { serveHttp } from '@tocsin/transport';

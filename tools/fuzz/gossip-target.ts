@@ -2,9 +2,11 @@
  * Packets and streams to the cluster port of one member that lives through all of them: messages as
  * peers send them, with odd contents, wrapped and cut in every way, then damaged.
  */
-import { encodeNflogBlob, encodeSilenceBlob, splitNflog, splitSilences } from '@tocsin/alerting';
-import { clusterMetrics, gossipConfig, startGossipCore, WorkerMeter, type GossipPort } from '@tocsin/cluster';
 import {
+  clusterMetrics,
+  gossipConfig,
+  startGossipCore,
+  WorkerMeter,
   compoundOf,
   compressIfSmaller,
   compressMessage,
@@ -14,14 +16,16 @@ import {
   encodePart,
   encodeStreamMessage,
   openPacket,
-  VirtualWorld,
   wireStates,
   withCrc,
+  type GossipPort,
   type EnvelopeBody,
   type PacketMessage,
   type PushNode,
   type StreamMessage,
-} from '@tocsin/cluster/testing';
+} from '@tocsin/cluster-core';
+import { VirtualWorld } from '@tocsin/cluster-core/testing';
+import { encodeNflogBlob, encodeSilenceBlob, splitNflog, splitSilences } from '@tocsin/contracts';
 import { AppError, type ByteStream, type HostPort } from '@tocsin/kernel';
 import { Maker, wellFormed } from './maker.ts';
 import { GROWTH_BYTES_MAX, usedBytes } from './memory.ts';

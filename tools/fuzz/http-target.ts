@@ -3,7 +3,7 @@
  * Whatever comes: an answer below 500, nothing in the log that asks to be reported, JSON that parses, and
  * after a refusal the same alerts, silences and log entries as before it.
  */
-import { TestAlertmanager, HOUR, MINUTE, textOf } from '@tocsin/alertmanager/testing';
+import { TestAlertmanager, HOUR, MINUTE, textOf } from '@tocsin/alertmanager-features/testing';
 import type { HttpRequest, HttpResponse } from '@tocsin/kernel';
 import { readYaml } from '@tocsin/runtime';
 import { readTarget } from '@tocsin/transport';

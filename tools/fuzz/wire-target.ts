@@ -8,8 +8,8 @@ import {
   encodeSilenceBlob,
   splitNflog,
   splitSilences,
-} from '@tocsin/alerting';
-import { alertBatchCodec } from '@tocsin/contracts';
+  alertBatchCodec,
+} from '@tocsin/contracts';
 import { instantOf, LabelSet } from '@tocsin/model';
 import { wellFormed, type Maker } from './maker.ts';
 import type { FuzzTarget } from './target.ts';

@@ -1,5 +1,5 @@
 /** Configuration files: YAML and what the loader makes of it. What is taken is rendered so that it loads again, as the same. */
-import { loadConfiguration, type Configuration } from '@tocsin/alerting';
+import { loadConfiguration, type Configuration } from '@tocsin/alertmanager-config';
 import { readYaml } from '@tocsin/runtime';
 import type { Maker } from './maker.ts';
 import { Finding, type FuzzTarget } from './target.ts';

@@ -1,5 +1,9 @@
 /** The pages of the integrations, from the tables that configurations are read with. */
-import { describeIntegrations, type IntegrationDescription, type SettingDescription } from '@tocsin/alerting';
+import {
+  describeIntegrations,
+  type IntegrationDescription,
+  type SettingDescription,
+} from '@tocsin/receivers';
 import { formatYaml, type JsonValue } from '@tocsin/settings';
 
 const GRAFANA = 'grafana/';

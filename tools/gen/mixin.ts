@@ -1,7 +1,7 @@
 /** Renders `deploy/mixin/src` as rule files and Grafana dashboards, also for the Helm chart. Run by `npm run gen`. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { checks } from '@tocsin/cluster';
+import { checks } from '@tocsin/doctor';
 import { parse, stringify } from 'yaml';
 
 interface Alert {

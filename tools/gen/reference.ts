@@ -1,14 +1,14 @@
 /** Writes the reference pages from the tables that the programs themselves use. Run by `npm run gen`. */
-import { lintRules } from '@tocsin/alerting';
+import { lintRules } from '@tocsin/alertmanager-config';
+import { spanAttributes, spans, type MetricSpec } from '@tocsin/kernel';
 import { commonSettings, sourceTypes } from '@tocsin/scheduler-service';
+import type { SourceSettings } from '@tocsin/scheduler-service';
+import { sampleIni, settingsReference } from '@tocsin/settings';
+import type { SettingsTable } from '@tocsin/settings';
 import { httpStatusOf } from '@tocsin/transport';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { spanAttributes, spans, type MetricSpec } from '@tocsin/kernel';
-import type { SourceSettings } from '@tocsin/scheduler-service';
-import { sampleIni, settingsReference } from '@tocsin/settings';
-import type { SettingsTable } from '@tocsin/settings';
 import { format, resolveConfig } from 'prettier';
 import ts from 'typescript';
 import { integrationPages } from './integration-pages.ts';
@@ -49,9 +49,9 @@ interface Declared {
 const METRIC_SECTIONS: Readonly<Record<string, RegExp>> = {
   Alertmanager: /^libs\/alertmanager/,
   Cluster: /^libs\/cluster\//,
-  Scheduler: /^libs\/scheduler-/,
-  Receivers: /^libs\/receivers-/,
-  'Console service': /^libs\/console-/,
+  Scheduler: /^libs\/scheduler\//,
+  Receivers: /^libs\/receivers\//,
+  'Console service': /^libs\/gateway\//,
   'Storage, connections and processes': /./,
 };
 
@@ -95,16 +95,13 @@ const order = (left: string, right: string): number => (left < right ? -1 : Numb
 const cell = (text: string): string => text.replaceAll('|', '\\|').replaceAll(/\s+/g, ' ');
 
 function metricSources(): readonly string[] {
-  return [
-    ...folders('libs').map((name) => `libs/${name}/src`),
-    ...folders('apps').map((name) => `apps/${name}/src`),
-  ]
+  return ['apps', 'libs']
     .flatMap((folder) =>
       readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map(
         (name) => `${folder}/${name}`,
       ),
     )
-    .filter((path) => path.endsWith('.ts') && !path.endsWith('.test.ts'))
+    .filter((path) => /\/src\/.*\.ts$/.test(path) && !path.endsWith('.test.ts'))
     .filter((path) => /^export const \w*[mM]etrics\b/m.test(readFileSync(join(root, path), 'utf8')))
     .sort();
 }
@@ -143,13 +140,13 @@ async function writeSpans(): Promise<void> {
     '| --- | --- |',
     ...Object.entries(spanAttributes).map(([name, help]) => `| \`${name}\` | ${cell(help)} |`),
   ];
-  await writePage('spans.md', 'libs/kernel/src/spans.ts', `${lines.join('\n')}\n`);
+  await writePage('spans.md', 'libs/shared/kernel/src/spans.ts', `${lines.join('\n')}\n`);
 }
 
 async function writeErrors(): Promise<void> {
   const statuses = new Map(
     [
-      ...readFileSync(join(root, 'libs/transport/src/errors.ts'), 'utf8').matchAll(
+      ...readFileSync(join(root, 'libs/shared/transport/src/errors.ts'), 'utf8').matchAll(
         /^\s*'?([a-z-]+)'?: \{ grpc: Status\.(\w+)/gm,
       ),
     ].map(([, code = '', status = '']) => [code, status] as const),
@@ -163,19 +160,19 @@ async function writeErrors(): Promise<void> {
   lines.push('| Code | gRPC | HTTP | Meaning |', '| --- | --- | --- | --- |');
   for (const { code, meaning } of errorCodes()) {
     const grpc = statuses.get(code);
-    if (grpc === undefined) throw new Error(`libs/transport/src/errors.ts: no row for ${code}`);
+    if (grpc === undefined) throw new Error(`libs/shared/transport/src/errors.ts: no row for ${code}`);
     lines.push(`| \`${code}\` | \`${grpc}\` | ${httpStatusOf(code as never)} | ${cell(meaning)} |`);
   }
   await writePage(
     'errors.md',
-    'libs/kernel/src/errors.ts and libs/transport/src/errors.ts',
+    'libs/shared/kernel/src/errors.ts and libs/shared/transport/src/errors.ts',
     `${lines.join('\n')}\n`,
   );
 }
 
 /** The members of the union, each with the comment behind it, or a default for those that name themselves. */
 function errorCodes(): readonly { readonly code: string; readonly meaning: string }[] {
-  const path = join(root, 'libs/kernel/src/errors.ts');
+  const path = join(root, 'libs/shared/kernel/src/errors.ts');
   const tree = ts.createSourceFile(path, readFileSync(path, 'utf8'), ts.ScriptTarget.Latest, true);
   const codes: { code: string; meaning: string }[] = [];
   const visit = (node: ts.Node): void => {
@@ -226,7 +223,7 @@ async function writeCommands(): Promise<void> {
 }
 
 async function writeChecks(): Promise<void> {
-  const source = 'libs/cluster/src/doctor/checks.ts';
+  const source = 'libs/doctor/src/checks.ts';
   const { checks } = (await load(source)) as {
     readonly checks: Readonly<Record<string, { readonly severity: string; readonly fix: string }>>;
   };
@@ -278,7 +275,7 @@ async function writeLintRules(): Promise<void> {
       '',
     ]),
   ];
-  await writePage('lint.md', 'libs/alerting/src/lint', lines.join('\n'));
+  await writePage('lint.md', 'libs/alertmanager/config/src/lint', lines.join('\n'));
 }
 
 async function writeDataSources(): Promise<void> {
@@ -313,7 +310,7 @@ async function writeDataSources(): Promise<void> {
       ...(Object.keys(settings).length === 0 ? [] : table(settings)),
     ]),
   ];
-  await writePage('data-sources.md', 'libs/scheduler-service/src/sources', lines.join('\n'));
+  await writePage('data-sources.md', 'libs/scheduler/service/src/sources', lines.join('\n'));
 }
 
 function shownDefault(kind: string, value: unknown): string {
@@ -325,7 +322,7 @@ function shownDefault(kind: string, value: unknown): string {
 
 async function writeIntegrations(): Promise<void> {
   for (const [name, text] of integrationPages())
-    await writePage(`integrations/${name}`, 'libs/alerting/src/integrations', text);
+    await writePage(`integrations/${name}`, 'libs/receivers/src/integrations', text);
 }
 
 mkdirSync(join(out, 'integrations'), { recursive: true });

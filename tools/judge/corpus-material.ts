@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseDocument } from 'yaml';
-import { readIndex } from '../conformance/corpus.ts';
+import { readIndex } from '../../tests/conformance/src/corpus.ts';
 import type { Material } from './incidents.ts';
 
 /** Returns the configurations and rule files of the corpus that the real programs accept. */

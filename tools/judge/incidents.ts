@@ -1,6 +1,6 @@
 /** Makes incidents from a configuration and alerting rules: old alerts, then failing receivers, then new alerts. */
-import type { RouteNode } from '@tocsin/alerting';
-import { HOUR, MINUTE, SECOND, type TestAlertmanagerOptions } from '@tocsin/alertmanager/testing';
+import type { RouteNode } from '@tocsin/alertmanager-config';
+import { HOUR, MINUTE, SECOND, type TestAlertmanagerOptions } from '@tocsin/alertmanager-features/testing';
 import type { Matcher } from '@tocsin/model';
 import fc from 'fast-check';
 import { parse, stringify } from 'yaml';

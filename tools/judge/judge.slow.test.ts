@@ -1,4 +1,4 @@
-import { HOUR, MINUTE, SECOND } from '@tocsin/alertmanager/testing';
+import { HOUR, MINUTE, SECOND } from '@tocsin/alertmanager-features/testing';
 import { getAcks, getEpisodes, getProblems, postAck } from '@tocsin/api';
 import * as ui from '@tocsin/console/testing';
 import fc from 'fast-check';

@@ -2,7 +2,7 @@
  * Compares what the console says with what is true. The truth is what the receivers got, and what Alertmanager's own
  * API v2 says about groups, silences and inhibitions. None of the code that finds problems is used for it.
  */
-import { HOUR } from '@tocsin/alertmanager/testing';
+import { HOUR } from '@tocsin/alertmanager-features/testing';
 import { deleteAck, getAcks, getAlertPage, postAck, type ShownAlert, type ShownProblem } from '@tocsin/api';
 import * as ui from '@tocsin/console/testing';
 import { screensOf, textOf, type Screens, type Story } from './screens.ts';

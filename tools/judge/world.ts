@@ -1,9 +1,9 @@
 /** An alertmanager in virtual time, and a record of what its receivers really got. */
 import { setImmediate as turn } from 'node:timers/promises';
-import type { IntegrationConfig } from '@tocsin/alerting';
-import { HOUR, TestAlertmanager, type TestAlertmanagerOptions } from '@tocsin/alertmanager/testing';
+import { HOUR, TestAlertmanager, type TestAlertmanagerOptions } from '@tocsin/alertmanager-features/testing';
 import { checkedAnswer, pathOf, type Arguments, type Endpoint, type Output } from '@tocsin/api';
 import { LabelSet, type ReceiverRef } from '@tocsin/model';
+import type { IntegrationConfig } from '@tocsin/receivers';
 import { readYaml } from '@tocsin/runtime';
 
 export interface Fired {

@@ -8,7 +8,7 @@ const FILES_MAX = 5;
 export function circleFindings({ files }: House): readonly Finding[] {
   const graph = new Graph();
   for (const file of files.filter(
-    ({ path }) => /^(?:apps|libs)\//.test(path) && isCode(path) && !isTest(path),
+    ({ path }) => /^(?:apps|libs|tests\/simulation)\//.test(path) && isCode(path) && !isTest(path),
   ))
     for (const { specifier } of importsOf(file))
       if (specifier.startsWith('.')) graph.setEdge(file.path, join(dirname(file.path), specifier));

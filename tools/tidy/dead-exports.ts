@@ -6,7 +6,7 @@ import type { Finding, House, SourceFile } from './house.ts';
 
 /** `npm run gen`, the conformance tests and configured programs load these by path. */
 const loadedByPath =
-  /^tools\/conformance\/sets\/|(?:\/settings\.ts settings|\/checks\.ts checks|[mM]etrics)$|\.(?:config|d)\.ts /;
+  /^tests\/conformance\/src\/sets\/|(?:\/settings\.ts settings|\/checks\.ts checks|[mM]etrics)$|\.(?:config|d)\.ts /;
 
 interface DeadExport {
   readonly path: string;

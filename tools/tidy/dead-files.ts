@@ -35,7 +35,7 @@ function isEntry(house: House, path: string): boolean {
   return (
     isTest(path) ||
     /(?:\/src\/main\.ts|\/settings\.ts|-worker\.ts|\.config\.(?:ts|mjs)|\.mjs|\.d\.ts)$/.test(path) ||
-    path.startsWith('tools/conformance/sets/')
+    path.startsWith('tests/conformance/src/sets/')
   );
 }
 

@@ -63,7 +63,7 @@ function anchorsOf({ text }: SourceFile): ReadonlySet<string> {
 }
 
 /**
- * Comments cite pages of the repository, such as `conformance/spec/gossip.md 2.9`: the page and the section exist.
+ * Comments cite pages of the repository, such as `tests/conformance/spec/gossip.md 2.9`: the page and the section exist.
  * Sections are headings that begin with their number.
  */
 export function citationFindings(house: House): readonly Finding[] {
@@ -87,7 +87,7 @@ export function citationFindings(house: House): readonly Finding[] {
     );
 }
 
-const citation = /\b((?:docs|conformance)\/[\w/-]+\.md)(?: ([\d.]*\d))?/g;
+const citation = /\b((?:docs|tests\/conformance)\/[\w/-]+\.md)(?: ([\d.]*\d))?/g;
 /** A citation may go on in the next line of a comment. */
 const withoutCommentMarks = (text: string): string => text.replaceAll(/\n\s*(?:\*|\/\/) /g, ' ');
 

@@ -6,7 +6,7 @@ import { dirname, join, relative } from 'node:path';
 import { alg, Graph } from '@dagrejs/graphlib';
 import { importsOf, isCode, isTest, type Finding, type House } from './house.ts';
 
-export const FEATURES_ROOT = 'libs/alertmanager/src';
+export const FEATURES_ROOT = 'libs/alertmanager/features/src';
 const ASSEMBLY: ReadonlySet<string> = new Set([
   'alertmanager.ts',
   'features.ts',

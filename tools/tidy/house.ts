@@ -62,7 +62,7 @@ export const pureLayers: ReadonlySet<Layer> = new Set<Layer>([
 
 export interface Package {
   readonly name: string;
-  /** `libs/kernel` */
+  /** `libs/shared/kernel` */
   readonly root: string;
   readonly layer: Layer;
   /** npm packages, ours left out. */
@@ -83,7 +83,7 @@ export interface House {
 }
 
 export interface Finding {
-  /** `libs/model/src/a.ts:12` */
+  /** `libs/shared/model/src/a.ts:12` */
   readonly where: string;
   readonly what: string;
 }
@@ -123,7 +123,7 @@ interface Manifest {
 
 export function packagesOf(files: readonly SourceFile[]): readonly Package[] {
   return files
-    .filter(({ path }) => /^(?:(?:libs|apps)\/[^/]+|tools|e2e)\/package\.json$/.test(path))
+    .filter(({ path }) => /^(?:(?:apps|libs|tests)(?:\/[^/]+){1,2}|tools)\/package\.json$/.test(path))
     .map(({ path, text }): Package => {
       const manifest = JSON.parse(text) as Manifest;
       const root = dirname(path);

@@ -11,26 +11,26 @@ const BUDGETS: Readonly<Record<string, number>> = {
   'apps/receivers': 200,
   'apps/scheduler': 1_250,
   'libs/alerting': 16_000,
-  'libs/alertmanager': 25_850,
-  'libs/alertmanager-core': 17_000,
-  'libs/api': 3_450,
-  'libs/cluster': 13_350,
+  'libs/alertmanager/features': 25_850,
+  'libs/alertmanager/core': 17_000,
+  'libs/shared/api': 3_450,
+  'libs/cluster/core': 13_350,
   'libs/console': 17_900,
-  'libs/console-service': 1_650,
-  'libs/contracts': 650,
-  'libs/evaluation': 6_400,
-  'libs/http-client': 1_350,
-  'libs/kernel': 4_600,
-  'libs/model': 4_250,
-  'libs/receivers-service': 6_250,
-  'libs/runtime': 3_450,
-  'libs/scheduler-service': 20_150,
-  'libs/settings': 1_750,
-  'libs/simulation': 7_950,
-  'libs/storage': 5_250,
-  'libs/templating': 7_600,
-  'libs/transport': 11_300,
-  'libs/wire': 1_000,
+  'libs/gateway': 1_650,
+  'libs/shared/contracts': 650,
+  'libs/scheduler/evaluation': 6_400,
+  'libs/shared/http-client': 1_350,
+  'libs/shared/kernel': 4_600,
+  'libs/shared/model': 4_250,
+  'libs/receivers': 6_250,
+  'libs/shared/runtime': 3_450,
+  'libs/scheduler/service': 20_150,
+  'libs/shared/settings': 1_750,
+  'tests/simulation': 7_950,
+  'libs/shared/storage': 5_250,
+  'libs/shared/templates': 7_600,
+  'libs/shared/transport': 11_300,
+  'libs/shared/wire': 1_000,
 };
 
 /** A budget with more room than this has to be lowered, so that deleted lines do not come back unnoticed. */
@@ -40,7 +40,9 @@ const isProduct = (path: string): boolean =>
   /\/src\/.*\.(?:tsx?|css)$/.test(path) && !isTest(path) && !/\/testing\/|\.gen\./.test(path);
 
 export function sizeFindings(house: House, budgets = BUDGETS): readonly Finding[] {
-  const roots = house.packages.map(({ root }) => root).filter((root) => /^(?:apps|libs)\//.test(root));
+  const roots = house.packages
+    .map(({ root }) => root)
+    .filter((root) => /^(?:apps\/|libs\/|tests\/simulation)/.test(root));
   return [...new Set([...roots, ...Object.keys(budgets)])].flatMap((root) => {
     const lines = house.files
       .filter(({ path }) => path.startsWith(`${root}/`) && isProduct(path))

@@ -77,10 +77,10 @@ function plant(files: Readonly<Record<string, string>>): House {
       nx: { tags: [`layer:${layer}`] },
     });
   const all = Object.entries({
-    'libs/model/package.json': manifest('@tocsin/model', 'domain', { re2js: '1' }),
-    'libs/runtime/package.json': manifest('@tocsin/runtime', 'adapter'),
-    'libs/scheduler-service/package.json': manifest('@tocsin/scheduler-service', 'service'),
-    'libs/model/src/index.ts': 'export { RE2JS } from "re2js";',
+    'libs/shared/model/package.json': manifest('@tocsin/model', 'domain', { re2js: '1' }),
+    'libs/shared/runtime/package.json': manifest('@tocsin/runtime', 'adapter'),
+    'libs/scheduler/service/package.json': manifest('@tocsin/scheduler-service', 'service'),
+    'libs/shared/model/src/index.ts': 'export { RE2JS } from "re2js";',
     ...files,
   }).map(([path, text]) => ({ path, text }));
   return { files: all, packages: packagesOf(all) };
@@ -94,14 +94,14 @@ describe('the rules find what is planted', () => {
       'layer domain must not import @tocsin/scheduler-service of layer service',
     ],
     ["const a = await import('node:fs');", 'layer domain must not import node:fs; take a seam'],
-    ["import pg from 'pg';", 'imports pg, which libs/model/package.json does not declare'],
+    ["import pg from 'pg';", 'imports pg, which libs/shared/model/package.json does not declare'],
     [
       "import { a } from '../../runtime/src/a.ts';",
       'imports ../../runtime/src/a.ts, which is outside its package; import the package by name',
     ],
   ])('layers: %s', (text, what) => {
-    expect(layerFindings(plant({ 'libs/model/src/a.ts': text }))).toEqual([
-      { where: 'libs/model/src/a.ts:1', what },
+    expect(layerFindings(plant({ 'libs/shared/model/src/a.ts': text }))).toEqual([
+      { where: 'libs/shared/model/src/a.ts:1', what },
     ]);
   });
 
@@ -110,7 +110,7 @@ describe('the rules find what is planted', () => {
     [6, 1],
   ])('circles: %i files that import types of each other give %i findings', (length, findings) => {
     const files = Array.from({ length }, (_, index) => [
-      `libs/model/src/f${index}.ts`,
+      `libs/shared/model/src/f${index}.ts`,
       `import type { A } from './f${(index + 1) % length}.ts';`,
     ]);
     expect(circleFindings(plant(Object.fromEntries(files)))).toHaveLength(findings);
@@ -143,9 +143,10 @@ describe('the rules find what is planted', () => {
     expect(
       layerFindings(
         plant({
-          'libs/runtime/src/a.ts': "import 'node:fs'; import { x } from '@tocsin/model'; import './b.ts';",
-          'libs/model/src/a.ts': "import { RE2JS } from 're2js/x'; import './b.ts';",
-          'libs/model/src/a.test.ts': "import 'node:fs'; import 'vitest';",
+          'libs/shared/runtime/src/a.ts':
+            "import 'node:fs'; import { x } from '@tocsin/model'; import './b.ts';",
+          'libs/shared/model/src/a.ts': "import { RE2JS } from 're2js/x'; import './b.ts';",
+          'libs/shared/model/src/a.test.ts': "import 'node:fs'; import 'vitest';",
         }),
       ),
     ).toEqual([]);
@@ -170,16 +171,18 @@ describe('the rules find what is planted', () => {
     'const a = names.toSorted();',
   ])('purity: %s', (text) => {
     const at = (path: string): readonly Finding[] => purityFindings(plant({ [path]: text }));
-    expect(at('libs/model/src/a.ts')).toHaveLength(1);
-    expect(at('libs/scheduler-service/src/a.ts')).toHaveLength(1);
-    expect(at('libs/runtime/src/a.ts')).toEqual([]);
-    expect(at('libs/model/src/a.test.ts')).toEqual([]);
+    expect(at('libs/shared/model/src/a.ts')).toHaveLength(1);
+    expect(at('libs/scheduler/service/src/a.ts')).toHaveLength(1);
+    expect(at('libs/shared/runtime/src/a.ts')).toEqual([]);
+    expect(at('libs/shared/model/src/a.test.ts')).toEqual([]);
   });
 
   it('purity: comments, texts, fields and parameters of such names are innocent', () => {
     const text =
       "// Date.now()\nconst a = { process: 'Date.now', fetch(process: string) { return this.fetch(process.length); } }; new Date(5).getUTCHours();";
-    expect(purityFindings(plant({ 'libs/model/src/a.ts': text.replace('process.length', 'x') }))).toEqual([]);
+    expect(
+      purityFindings(plant({ 'libs/shared/model/src/a.ts': text.replace('process.length', 'x') })),
+    ).toEqual([]);
   });
 
   it('dependencies: two homes, and none that is used', () => {
@@ -189,58 +192,58 @@ describe('the rules find what is planted', () => {
       nx: { tags: ['layer:adapter'] },
     });
     expect(
-      dependencyFindings(plant({ 'libs/storage/package.json': manifest })).map(({ what }) => what),
+      dependencyFindings(plant({ 'libs/shared/storage/package.json': manifest })).map(({ what }) => what),
     ).toEqual([
-      're2js already belongs to libs/model; one lib hides it',
+      're2js already belongs to libs/shared/model; one lib hides it',
       'declares re2js and never imports it',
     ]);
   });
 
   it('dead files: only what an entry reaches is alive', () => {
     const files = {
-      'libs/model/src/index.ts': "export * from './a.ts';",
-      'libs/model/src/a.ts': "new URL('./b.js', import.meta.url);",
-      'libs/model/src/b.ts': '',
-      'libs/model/src/dead.ts': "import './deader.ts';",
-      'libs/model/src/deader.ts': '',
-      'libs/model/src/only-tested.test.ts': "import './fixture.ts';",
-      'libs/model/src/fixture.ts': '',
+      'libs/shared/model/src/index.ts': "export * from './a.ts';",
+      'libs/shared/model/src/a.ts': "new URL('./b.js', import.meta.url);",
+      'libs/shared/model/src/b.ts': '',
+      'libs/shared/model/src/dead.ts': "import './deader.ts';",
+      'libs/shared/model/src/deader.ts': '',
+      'libs/shared/model/src/only-tested.test.ts': "import './fixture.ts';",
+      'libs/shared/model/src/fixture.ts': '',
       'apps/x/src/main.ts': '',
     };
     expect(deadFileFindings(plant(files)).map(({ where }) => where)).toEqual([
-      'libs/model/src/dead.ts',
-      'libs/model/src/deader.ts',
+      'libs/shared/model/src/dead.ts',
+      'libs/shared/model/src/deader.ts',
     ]);
   });
 
   it('dead exports: follows imports through re-exports', () => {
     const files = {
-      'libs/model/src/index.ts': "export * from './a.ts'; export { b, unusedB } from './b.ts';",
-      'libs/model/src/a.ts':
+      'libs/shared/model/src/index.ts': "export * from './a.ts'; export { b, unusedB } from './b.ts';",
+      'libs/shared/model/src/a.ts':
         'export const a = 1; export const unusedA = 2; const inner = 3; export { inner };',
-      'libs/model/src/b.ts': 'export const b = 1; export interface unusedB {}',
-      'libs/model/src/c.ts': 'export const c = 1; export const d = 1; export const unusedC = 1;',
-      'libs/runtime/src/a.ts': "import { a as other, b } from '@tocsin/model';",
-      'libs/model/src/d.ts': "(await import('./c.ts')).c; const { d: e } = await import('./c.ts');",
+      'libs/shared/model/src/b.ts': 'export const b = 1; export interface unusedB {}',
+      'libs/shared/model/src/c.ts': 'export const c = 1; export const d = 1; export const unusedC = 1;',
+      'libs/shared/runtime/src/a.ts': "import { a as other, b } from '@tocsin/model';",
+      'libs/shared/model/src/d.ts': "(await import('./c.ts')).c; const { d: e } = await import('./c.ts');",
     };
     expect(deadExportFindings(plant(files)).map(({ where, what }) => `${where} ${what}`)).toEqual([
-      'libs/model/src/index.ts:1 exports unusedB, which no other file imports',
-      'libs/model/src/a.ts:1 exports unusedA, which no other file imports',
-      'libs/model/src/a.ts:1 exports inner, which no other file imports',
-      'libs/model/src/b.ts:1 exports unusedB, which no other file imports',
-      'libs/model/src/c.ts:1 exports unusedC, which no other file imports',
+      'libs/shared/model/src/index.ts:1 exports unusedB, which no other file imports',
+      'libs/shared/model/src/a.ts:1 exports unusedA, which no other file imports',
+      'libs/shared/model/src/a.ts:1 exports inner, which no other file imports',
+      'libs/shared/model/src/b.ts:1 exports unusedB, which no other file imports',
+      'libs/shared/model/src/c.ts:1 exports unusedC, which no other file imports',
     ]);
   });
 
   it('focused tests', () => {
     const text =
       "it.only('a', run); describe.only('b', run); test.skip('c', run); fdescribe('d', run); test.receiver.only('e'); set.only('f'); bench.only.answer();";
-    expect(focusedTestFindings(plant({ 'libs/model/src/a.test.ts': text }))).toHaveLength(3);
+    expect(focusedTestFindings(plant({ 'libs/shared/model/src/a.test.ts': text }))).toHaveLength(3);
   });
 
   it('links: files, folders and anchors', () => {
     const text =
-      '# A b-c!\n[ok](../README.md) [ok](#a-b-c) [ok](https://x.y/z) [ok](../libs/model) `[code](nowhere)`\n[bad](none.md) [bad](#none) [bad](../../out.md)';
+      '# A b-c!\n[ok](../README.md) [ok](#a-b-c) [ok](https://x.y/z) [ok](../libs/shared/model) `[code](nowhere)`\n[bad](none.md) [bad](#none) [bad](../../out.md)';
     const found = linkFindings(plant({ 'notes/a.md': text, 'README.md': '' }));
     expect(found.map(({ where, what }) => `${where} ${what}`)).toEqual([
       'notes/a.md:3 none.md leads nowhere',
@@ -251,10 +254,10 @@ describe('the rules find what is planted', () => {
 
   it('citations: a missing page and a missing section', () => {
     // Put together, so that this file cites nothing itself.
-    const pages = ['conformance', 'spec'].join('/');
+    const pages = ['tests', 'conformance', 'spec'].join('/');
     const text = `// ${pages}/gossip.md 2.1, ${pages}/gossip.md\n// 2.9 and ${pages}/chat.md 1`;
     const found = citationFindings(
-      plant({ 'libs/model/src/a.ts': text, [`${pages}/gossip.md`]: '## 2. Members\n### 2.1 Names\n' }),
+      plant({ 'libs/shared/model/src/a.ts': text, [`${pages}/gossip.md`]: '## 2. Members\n### 2.1 Names\n' }),
     );
     expect(found.map(({ what }) => what)).toEqual([
       `cites ${pages}/gossip.md 2.9, and the page has no such section`,
@@ -294,8 +297,10 @@ describe('the rules find what is planted', () => {
     [501, ['lower it']],
   ])('size: 300 lines of product with a budget of %i give %j', (budget, advice) => {
     const paths = ['a.ts', 'a.css', 'b.tsx', 'a.test.ts', 'a.gen.ts', 'testing/a.ts'];
-    const files = Object.fromEntries(paths.map((path) => [`libs/runtime/src/${path}`, '\n'.repeat(100)]));
-    expect(sizeFindings(plant(files), { 'libs/runtime': budget }).map(({ what }) => what)).toEqual(
+    const files = Object.fromEntries(
+      paths.map((path) => [`libs/shared/runtime/src/${path}`, '\n'.repeat(100)]),
+    );
+    expect(sizeFindings(plant(files), { 'libs/shared/runtime': budget }).map(({ what }) => what)).toEqual(
       advice.map((text): unknown => expect.stringContaining(text)),
     );
   });

@@ -3,8 +3,8 @@
  *
  * Checks the settings of `bus-rows.ts` and connects to Redis or NATS.
  */
+import { busTlsErrors, type BusSettings, type BusTls } from '@tocsin/cluster-adapters';
 import type { SettingValues } from '@tocsin/settings';
-import { busTlsErrors, type BusSettings, type BusTls } from '@tocsin/transport';
 import type { busRows } from './bus-rows.ts';
 
 type Values = SettingValues<typeof busRows>;

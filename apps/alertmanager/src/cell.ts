@@ -1,9 +1,10 @@
 /** Checks the settings of a cell, and finds the address at which other cells reach this replica. */
 import { hostname } from 'node:os';
-import { cellNameError } from '@tocsin/alerting';
-import { formatHostPort, parseHostPort, type ClusterView } from '@tocsin/cluster';
+import { cellNameError } from '@tocsin/alertmanager-features';
+import { isAnyAddress } from '@tocsin/cluster-adapters';
+import { formatHostPort, parseHostPort, type ClusterView } from '@tocsin/cluster-core';
 import type { SettingValues } from '@tocsin/settings';
-import { isAnyAddress, parseListenAddress } from '@tocsin/transport';
+import { parseListenAddress } from '@tocsin/transport';
 import type { settings } from './settings.ts';
 
 type Values = SettingValues<typeof settings>;

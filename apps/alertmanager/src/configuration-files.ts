@@ -1,5 +1,9 @@
 /** Reads the configurations of all tenants, including Grafana's provisioning files. */
-import { composeConfiguration, provisionedOrganisations, type ProvisioningFile } from '@tocsin/alerting';
+import {
+  composeConfiguration,
+  provisionedOrganisations,
+  type ProvisioningFile,
+} from '@tocsin/alertmanager-config';
 import type { AlertmanagerParts, TenantSource, WrittenConfiguration } from '@tocsin/alertmanager-core';
 import { AppError, messageOf } from '@tocsin/kernel';
 import {

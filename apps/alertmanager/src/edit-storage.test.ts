@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ROUTING_STORE_TENANT } from '@tocsin/alertmanager';
+import { ROUTING_STORE_TENANT } from '@tocsin/alertmanager-features';
 import { RuleTable } from '@tocsin/kernel';
 import { captureLogger } from '@tocsin/kernel/testing';
 import { beforeEach, expect, it } from 'vitest';

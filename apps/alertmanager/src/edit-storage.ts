@@ -1,6 +1,6 @@
 /** Chooses where the routing that the API owns is stored, and the key that encrypts it. */
 import { join } from 'node:path';
-import { ROUTING_STORE_TENANT, type FeatureParts } from '@tocsin/alertmanager';
+import { ROUTING_STORE_TENANT, type FeatureParts } from '@tocsin/alertmanager-features';
 import { AppError, type Logger, type RuleStore } from '@tocsin/kernel';
 import { createPrivateFile, secretBox } from '@tocsin/runtime';
 import type { SettingValues } from '@tocsin/settings';

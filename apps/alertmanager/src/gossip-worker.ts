@@ -1,6 +1,6 @@
 import { workerData } from 'node:worker_threads';
+import { runGossipThread, type GossipThreadData } from '@tocsin/cluster-adapters';
 import { killStalledProcess, nodeTimers, systemRandom } from '@tocsin/runtime';
-import { runGossipThread, type GossipThreadData } from '@tocsin/transport';
 
 await runGossipThread(workerData as GossipThreadData, {
   timers: nodeTimers(),

@@ -1,7 +1,5 @@
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
-import { splitNflog, splitSilences, type ReplicatedEntry } from '@tocsin/alerting';
-import { CellRows, startAlertmanager, type CellParts } from '@tocsin/alertmanager';
 import {
   AlertCollector,
   AlertMemory,
@@ -10,7 +8,16 @@ import {
   type AlertmanagerParts,
   type VersionInfo,
 } from '@tocsin/alertmanager-core';
-import { disabledCluster, gossipConfig, type ClusterPort } from '@tocsin/cluster';
+import { CellRows, startAlertmanager, type CellParts } from '@tocsin/alertmanager-features';
+import {
+  gossipTransportOf,
+  isGossipProtected,
+  memberlistCluster,
+  systemResolver,
+  type GossipTransport,
+} from '@tocsin/cluster-adapters';
+import { disabledCluster, gossipConfig, type ClusterPort } from '@tocsin/cluster-core';
+import { splitNflog, splitSilences, type ReplicatedEntry } from '@tocsin/contracts';
 import {
   AuditTrail,
   loopback,
@@ -34,7 +41,7 @@ import {
   settingsError,
   settingsWarnings,
   startReceivers,
-} from '@tocsin/receivers-service';
+} from '@tocsin/receivers';
 import {
   alertBytesFor,
   auditLogger,
@@ -68,18 +75,13 @@ import {
   type PostgresOptions,
 } from '@tocsin/storage';
 import {
-  gossipTransportOf,
   GrpcSecurity,
   guardPeerCertificates,
-  isGossipProtected,
   loadClientOf,
-  memberlistCluster,
   Firewall,
   openAccess,
   openOutbound,
   serveHttp,
-  systemResolver,
-  type GossipTransport,
 } from '@tocsin/transport';
 import { busOf, busWarnings } from './bus.ts';
 import { advertisedGrpcAddress, grpcAddressOf } from './cell.ts';

@@ -6,8 +6,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { loadConfiguration } from '@tocsin/alerting';
-import { callersOf, SECOND, TestAlertmanager } from '@tocsin/alertmanager/testing';
+import { loadConfiguration } from '@tocsin/alertmanager-config';
+import { callersOf, SECOND, TestAlertmanager } from '@tocsin/alertmanager-features/testing';
 import { AppError, orAppError, Router, RuleTable, type Route } from '@tocsin/kernel';
 import { annWith, grantOf } from '@tocsin/kernel/testing';
 import { readYaml, secretBox } from '@tocsin/runtime';

@@ -1,6 +1,6 @@
 /** Writes recorded events to files, stdout and webhooks. */
 import { hostname } from 'node:os';
-import type { RecorderPorts } from '@tocsin/alertmanager';
+import type { RecorderPorts } from '@tocsin/alertmanager-features';
 import { httpPoster } from '@tocsin/http-client';
 import { AppError, messageOf, type Lifecycle, type Meter } from '@tocsin/kernel';
 import { appendFile, appendStdout, nodeClock, readTextFile, sha256Hex } from '@tocsin/runtime';

@@ -1,5 +1,5 @@
 /** Gives a replay a thread, and at most half of the memory that the process does not use. */
-import type { ReplayThread } from '@tocsin/alertmanager';
+import type { ReplayThread } from '@tocsin/alertmanager-features';
 import { AppError } from '@tocsin/kernel';
 import { runInThread } from '@tocsin/runtime';
 

@@ -1,4 +1,4 @@
-import { runReplayJob, type ReplayJob, replayedAlertmanager } from '@tocsin/alertmanager';
+import { runReplayJob, type ReplayJob, replayedAlertmanager } from '@tocsin/alertmanager-features';
 import { answerJob, nodeClock, nodeTimers, readYaml } from '@tocsin/runtime';
 
 await answerJob((job: ReplayJob) =>

@@ -9,10 +9,10 @@ import { createServer as createTcpServer, type AddressInfo, type Server } from '
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
-import { maskedSettings, type ContactPoint } from '@tocsin/alerting';
-import { startAlertmanager } from '@tocsin/alertmanager';
-import { textOf } from '@tocsin/alertmanager/testing';
-import { disabledCluster } from '@tocsin/cluster';
+import { maskedSettings, type ContactPoint } from '@tocsin/alertmanager-config';
+import { startAlertmanager } from '@tocsin/alertmanager-features';
+import { textOf } from '@tocsin/alertmanager-features/testing';
+import { disabledCluster } from '@tocsin/cluster-core';
 import { ReceiversMethods } from '@tocsin/contracts';
 import {
   AppError,
@@ -23,7 +23,7 @@ import {
   type RpcLink,
   type Tracer,
 } from '@tocsin/kernel';
-import { settingsError, startReceivers } from '@tocsin/receivers-service';
+import { settingsError, startReceivers } from '@tocsin/receivers';
 import {
   eventLog,
   logger as openLogger,

@@ -1,6 +1,7 @@
-import { outboundSettings } from '@tocsin/receivers-service';
+import { gossipSettings } from '@tocsin/cluster-adapters';
+import { outboundSettings } from '@tocsin/receivers';
 import { logSettings } from '@tocsin/runtime';
-import { accessSettings, gossipSettings } from '@tocsin/transport';
+import { accessSettings } from '@tocsin/transport';
 import { busRows } from './bus-rows.ts';
 
 const own = {

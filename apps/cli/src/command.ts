@@ -1,10 +1,10 @@
 /** The interface of all `tocsin` commands. */
+import type { OutsiderPorts } from '@tocsin/cluster-adapters';
 import { AppError, orAppError, onAppError } from '@tocsin/kernel';
 import type { MatcherMode } from '@tocsin/model';
+import type { SourceDeps } from '@tocsin/scheduler-service';
 import type { AlertmanagerClient } from './alertmanager-client.ts';
 import type { Arguments, FlagSpec, FlagSpecs } from './arguments.ts';
-import type { SourceDeps } from '@tocsin/scheduler-service';
-import type { OutsiderPorts } from '@tocsin/transport';
 import type { DemoInput } from './demo/demo.ts';
 import type { AnswerRead, OwnPrometheus } from './rules/own-prometheus.ts';
 

@@ -3,11 +3,11 @@
  * `file:line:column: message`, which editors and CI understand.
  */
 import { dirname } from 'node:path';
-import { loadConfiguration, warningsOf, type Configuration } from '@tocsin/alerting';
-import { outputSettings } from '@tocsin/alertmanager';
+import { loadConfiguration, warningsOf, type Configuration } from '@tocsin/alertmanager-config';
 import { checkedConfiguration } from '@tocsin/alertmanager-core';
+import { outputSettings } from '@tocsin/alertmanager-features';
 import { AppError } from '@tocsin/kernel';
-import { settingsError, settingsWarnings } from '@tocsin/receivers-service';
+import { settingsError, settingsWarnings } from '@tocsin/receivers';
 import { readYaml } from '@tocsin/runtime';
 import type { DocumentError } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';

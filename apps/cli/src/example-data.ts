@@ -1,6 +1,6 @@
 /** Example data for templates, the same as in amtool. */
 import { addMs, instantOf } from '@tocsin/model';
-import type { NotificationData } from '@tocsin/templating';
+import type { NotificationData } from '@tocsin/templates';
 
 const MINUTE_MS = 60_000;
 type Pairs = readonly (readonly [string, string])[];

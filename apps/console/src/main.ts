@@ -1,5 +1,6 @@
 import { hostname } from 'node:os';
-import { startConsoleService } from '@tocsin/console-service';
+import { systemResolver } from '@tocsin/cluster-adapters';
+import { startConsoleService } from '@tocsin/gateway';
 import { AppError, AuditTrail, BODY_BYTES, type AuditRecord } from '@tocsin/kernel';
 import {
   auditLogger,
@@ -22,7 +23,6 @@ import {
   openWebSecurity,
   parseListenAddress,
   serveHttp,
-  systemResolver,
 } from '@tocsin/transport';
 import { settings } from './settings.ts';
 

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import type { HttpHandler } from '@tocsin/kernel';
-import { firewallOptionsOf, ownMailServer, startReceivers } from '@tocsin/receivers-service';
+import { firewallOptionsOf, ownMailServer, startReceivers } from '@tocsin/receivers';
 import {
   build,
   loadSettings,

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { emptyNotifyRequest, ReceiversMethods } from '@tocsin/contracts';
 import { loopback, noMeter, noTracer } from '@tocsin/kernel';
-import { startReceivers } from '@tocsin/receivers-service';
+import { startReceivers } from '@tocsin/receivers';
 import { logger, nodeClock, nodeTimers, readTextFile, sha256Hex } from '@tocsin/runtime';
 import { outboundHttp, grpcLinkCache } from '@tocsin/transport';
 import { afterAll, expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-import { outboundSettings } from '@tocsin/receivers-service';
+import { outboundSettings } from '@tocsin/receivers';
 import { logSettings } from '@tocsin/runtime';
 import { linkSettings } from '@tocsin/transport';
 

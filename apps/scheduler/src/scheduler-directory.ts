@@ -2,7 +2,7 @@
  * Finds the other schedulers by gossip. The name of each member contains its gRPC port:
  * `scheduler-0;grpc=9097`. So they need to exchange nothing but the list of members.
  */
-import { formatHostPort, parseHostPort, type ClusterPort, type ClusterView } from '@tocsin/cluster';
+import { formatHostPort, parseHostPort, type ClusterPort, type ClusterView } from '@tocsin/cluster-core';
 import type { RpcLink } from '@tocsin/kernel';
 import type { SchedulerDirectory } from '@tocsin/scheduler-service';
 

@@ -1,5 +1,5 @@
 /** Settings for schedulers that share rule groups. */
-import { gossipSettings } from '@tocsin/transport';
+import { gossipSettings } from '@tocsin/cluster-adapters';
 
 const own = {
   evaluationReplicationFactor: {

@@ -1,5 +1,6 @@
 /** Lets schedulers that share groups find and connect to each other. */
-import { gossipConfig } from '@tocsin/cluster';
+import { isGossipProtected, memberlistCluster, gossipTransportOf } from '@tocsin/cluster-adapters';
+import { gossipConfig } from '@tocsin/cluster-core';
 import {
   AppError,
   type Lifecycle,
@@ -12,12 +13,9 @@ import { replicationFactorOf, type Sharing } from '@tocsin/scheduler-service';
 import type { SettingValues } from '@tocsin/settings';
 import {
   dialGrpc,
-  isGossipProtected,
-  memberlistCluster,
   parseListenAddress,
   PROTECT_HINT,
   serveGrpc,
-  gossipTransportOf,
   type GrpcSecurity,
   type GrpcServing,
 } from '@tocsin/transport';

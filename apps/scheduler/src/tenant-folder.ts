@@ -4,7 +4,7 @@
  */
 import { readdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { fieldAt, orgIdOf } from '@tocsin/evaluation';
+import { fieldAt, orgIdOf } from '@tocsin/config-files';
 import { append, AppError, messageOf, withTimeout, type Timers } from '@tocsin/kernel';
 import { dataSourceFilesIn, isFolder, provisioningFilesIn, readTextFile, readYaml } from '@tocsin/runtime';
 import type { ConfigurationFiles, ConfigurationSource, TenantList } from '@tocsin/scheduler-service';

@@ -13,8 +13,8 @@ import {
   notificationValue,
   timeOf,
   type Value,
-} from '@tocsin/templating';
-import { readNotification, type RawNotification } from '../../conformance/template-data.ts';
+} from '@tocsin/templates';
+import { readNotification, type RawNotification } from '../../../tests/conformance/src/template-data.ts';
 
 type Texts = Readonly<Record<string, string>>;
 

@@ -6,7 +6,7 @@ import {
   TemplateSet,
   type FunctionTable,
   type Value,
-} from '@tocsin/templating';
+} from '@tocsin/templates';
 import { wellFormed, type Maker } from '../maker.ts';
 import { Finding, type FuzzTarget, type Outcome } from '../target.ts';
 import { DATA, decode } from './data.ts';

@@ -1,6 +1,6 @@
 /** What the real programs made of templates; `npm run fuzz -- --record` asks them again. */
 import { AppError } from '@tocsin/kernel';
-import { DEFAULT_TEMPLATE_SET } from '@tocsin/templating';
+import { DEFAULT_TEMPLATE_SET } from '@tocsin/templates';
 import { expect, it } from 'vitest';
 import { agree, renderHere, VALUES } from './go-target.ts';
 import type { TemplateCase, Verdict } from './go-process.ts';

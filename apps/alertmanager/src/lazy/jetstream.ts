@@ -1,2 +1,2 @@
 /** Only the event recorder needs the client of NATS JetStream. */
-export { jetStreamPublisher } from '@tocsin/transport';
+export { jetStreamPublisher } from '@tocsin/cluster-adapters';

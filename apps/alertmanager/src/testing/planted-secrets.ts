@@ -2,15 +2,15 @@
  * Finds every setting that can contain a secret, and creates a valid receiver with a marker in it. The
  * settings come from the tables of the integrations, so new integrations are covered automatically.
  */
+import { loadConfiguration } from '@tocsin/alertmanager-config';
 import {
   grafanaSchemas,
   integrationSchemas,
   isTextRow,
-  loadConfiguration,
   type IntegrationSchema,
   type SettingRow,
   type SettingRows,
-} from '@tocsin/alerting';
+} from '@tocsin/receivers';
 import { documentOf, type JsonValue } from '@tocsin/settings';
 
 type Settings = { readonly [name: string]: JsonValue };

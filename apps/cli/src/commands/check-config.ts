@@ -1,5 +1,5 @@
 /** `tocsin check-config`: would the server accept these files? */
-import { warningsOf } from '@tocsin/alerting';
+import { warningsOf } from '@tocsin/alertmanager-config';
 import { AppError } from '@tocsin/kernel';
 import {
   CommandFailure,

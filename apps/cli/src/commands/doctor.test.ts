@@ -1,4 +1,5 @@
-import type { ClusterReport, Diagnosis, Examination, PeerProbe } from '@tocsin/cluster';
+import type { Examination, PeerProbe } from '@tocsin/cluster-core';
+import type { ClusterReport, Diagnosis } from '@tocsin/doctor';
 import { AppError } from '@tocsin/kernel';
 import { expect, it } from 'vitest';
 import type { AlertmanagerClient } from '../alertmanager-client.ts';

@@ -6,7 +6,7 @@ import {
   type Diagnosis,
   type Finding,
   type Severity,
-} from '@tocsin/cluster';
+} from '@tocsin/doctor';
 import { AppError } from '@tocsin/kernel';
 import { parseGoDurationMs } from '@tocsin/settings';
 import { CommandFailure, outputOf, printJson, url as urlFlag, type Command } from '../command.ts';

@@ -1,5 +1,5 @@
 /** `tocsin migrate check`: does Tocsin support an existing configuration? */
-import type { ProvisioningFile } from '@tocsin/alerting';
+import type { ProvisioningFile } from '@tocsin/alertmanager-config';
 import { AppError } from '@tocsin/kernel';
 import { readYaml } from '@tocsin/runtime';
 import {

@@ -3,11 +3,11 @@ import {
   replayedAlertmanager,
   analyseNoise,
   loadForReplay,
+  parseEpisodes,
   type NoiseReport,
   type Remedy,
   type ReplayReport,
-} from '@tocsin/alertmanager';
-import { parseEpisodes } from '@tocsin/alerting';
+} from '@tocsin/alertmanager-features';
 import { nodeClock, nodeTimers, readYaml } from '@tocsin/runtime';
 import { jsonOf } from '@tocsin/settings';
 import { describe, expect, it } from 'vitest';

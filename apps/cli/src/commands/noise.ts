@@ -1,5 +1,5 @@
 /** `tocsin noise`: what wakes people, and what would help? */
-import { analyseNoise, noiseWarmUpMs, replayedAlertmanager } from '@tocsin/alertmanager';
+import { analyseNoise, noiseWarmUpMs, replayedAlertmanager } from '@tocsin/alertmanager-features';
 import { AppError } from '@tocsin/kernel';
 import { outputOf, printJson, type Command } from '../command.ts';
 import { configurationFlags, readForReplay } from '../replay/configuration.ts';

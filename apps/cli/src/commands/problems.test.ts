@@ -1,6 +1,6 @@
 /** The command queries a real alertmanager that runs in virtual time. */
 import { setImmediate as turn } from 'node:timers/promises';
-import { HOUR, MINUTE, TestAlertmanager } from '@tocsin/alertmanager/testing';
+import { HOUR, MINUTE, TestAlertmanager } from '@tocsin/alertmanager-features/testing';
 import { AppError } from '@tocsin/kernel';
 import { beforeEach, expect, it } from 'vitest';
 import { ran } from '../testing/run-command.ts';

@@ -3,11 +3,11 @@ import {
   replayedAlertmanager,
   loadForReplay,
   replay,
+  parseEpisodes,
   type Replay,
   type ReplayOptions,
   type ReplayReport,
-} from '@tocsin/alertmanager';
-import { parseEpisodes } from '@tocsin/alerting';
+} from '@tocsin/alertmanager-features';
 import { nodeClock, nodeTimers, readYaml } from '@tocsin/runtime';
 import { describe, expect, it } from 'vitest';
 import { ran } from '../testing/run-command.ts';

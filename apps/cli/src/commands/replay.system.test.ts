@@ -1,14 +1,16 @@
 /** Replays real configurations of the corpus against changed copies of themselves. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Configuration, RouteNode } from '@tocsin/alertmanager-config';
 import {
   replayedAlertmanager,
   loadForReplay,
   replayChange,
   type ReplayConfiguration,
   type ReplayReport,
-} from '@tocsin/alertmanager';
-import { join } from 'node:path';
-import type { Configuration, RecordedEpisode, Recording, RouteNode } from '@tocsin/alerting';
+  type RecordedEpisode,
+  type Recording,
+} from '@tocsin/alertmanager-features';
 import { AppError } from '@tocsin/kernel';
 import { LabelSet, type Matcher } from '@tocsin/model';
 import { nodeClock, nodeTimers, readYaml } from '@tocsin/runtime';

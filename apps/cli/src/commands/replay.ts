@@ -1,6 +1,10 @@
 /** `tocsin replay`: who would have been notified of past alerts with a changed configuration? */
-import { formatEpisodes } from '@tocsin/alerting';
-import { replayedAlertmanager, DIFFERENCES, replayChange } from '@tocsin/alertmanager';
+import {
+  formatEpisodes,
+  replayedAlertmanager,
+  DIFFERENCES,
+  replayChange,
+} from '@tocsin/alertmanager-features';
 import { AppError } from '@tocsin/kernel';
 import { onlyWord, type Arguments } from '../arguments.ts';
 import { CommandFailure, DifferencesFound, outputOf, printJson, type Command } from '../command.ts';

@@ -2,11 +2,11 @@
 import {
   explainRoutes,
   loadConfiguration,
-  timeMute,
   type Configuration,
   type RouteExplanation,
   type RouteNode,
-} from '@tocsin/alerting';
+} from '@tocsin/alertmanager-config';
+import { timeMute } from '@tocsin/alertmanager-core';
 import { AppError } from '@tocsin/kernel';
 import { formatMatchers, LabelSet, msOf } from '@tocsin/model';
 import { readYaml } from '@tocsin/runtime';

@@ -1,6 +1,6 @@
 /** `tocsin rules check`: would the scheduler accept these rule files, and Prometheus their expressions? */
 import { AppError } from '@tocsin/kernel';
-import { decodeProvisioningFile, lintRules, PROMQL_FEATURES } from '@tocsin/evaluation';
+import { decodeProvisioningFile, lintRules, PROMQL_FEATURES } from '@tocsin/scheduler-evaluation';
 import {
   derivedUid,
   isProvisioning,

@@ -1,20 +1,20 @@
 /** `tocsin rules import` and `export`: Prometheus' rules in Grafana's model, and back. */
+import { fieldAt } from '@tocsin/config-files';
+import { AppError } from '@tocsin/kernel';
+import { LabelSet } from '@tocsin/model';
+import { readYaml } from '@tocsin/runtime';
 import {
   decodeProvisioningFile,
   decodeRuleFile,
   encodeProvisioningFile,
   exportPrometheusGroup,
   expressionError,
-  fieldAt,
   folderUidOf,
   importPrometheusGroup,
   lostInExport,
   lostInImport,
-} from '@tocsin/evaluation';
-import type { DecodedRuleFile, GrafanaGroup } from '@tocsin/evaluation';
-import { AppError } from '@tocsin/kernel';
-import { LabelSet } from '@tocsin/model';
-import { readYaml } from '@tocsin/runtime';
+} from '@tocsin/scheduler-evaluation';
+import type { DecodedRuleFile, GrafanaGroup } from '@tocsin/scheduler-evaluation';
 import { documentsIn, lineOf } from '@tocsin/scheduler-service';
 import { documentOf, Field, formatYaml, DocumentErrors } from '@tocsin/settings';
 import type { DocNode, JsonValue, DocumentError } from '@tocsin/settings';

@@ -8,7 +8,7 @@ import {
   type NotificationAlert,
   type NotificationData,
   type TemplateSet,
-} from '@tocsin/templating';
+} from '@tocsin/templates';
 import type { AlertmanagerClient } from '../alertmanager-client.ts';
 import { asFailure, CommandFailure, type Command, type CommandDeps } from '../command.ts';
 import { exampleData } from '../example-data.ts';

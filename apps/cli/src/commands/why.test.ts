@@ -1,6 +1,6 @@
 /** The commands query real services that run in virtual time. */
+import { TestAlertmanager, HOUR, MINUTE, SECOND } from '@tocsin/alertmanager-features/testing';
 import { AppError, errorTextOf } from '@tocsin/kernel';
-import { TestAlertmanager, HOUR, MINUTE, SECOND } from '@tocsin/alertmanager/testing';
 import { describe, expect, it } from 'vitest';
 import type { AlertmanagerClient } from '../alertmanager-client.ts';
 import { ran as runWith } from '../testing/run-command.ts';

@@ -1,7 +1,7 @@
 /** Finds the alertmanagers and schedulers behind the URLs of `tocsin doctor`, and asks them for their reports. */
-import { AlertDigest } from '@tocsin/alertmanager';
+import { AlertDigest } from '@tocsin/alertmanager-features';
 import { answerIfValid, checkedAnswer, getBackends, getCluster, getSchedulerStatus } from '@tocsin/api';
-import type { ClusterReport, FreshReport, SchedulerReport, Server, Servers } from '@tocsin/cluster';
+import type { ClusterReport, FreshReport, SchedulerReport, Server, Servers } from '@tocsin/doctor';
 import { AppError, onAppError } from '@tocsin/kernel';
 import { isNotFound, listOf, withoutPassword } from '../alertmanager-client.ts';
 import type { CommandDeps } from '../command.ts';

@@ -1,1 +1,1 @@
-export { openOutsider } from '@tocsin/transport';
+export { openOutsider } from '@tocsin/cluster-adapters';

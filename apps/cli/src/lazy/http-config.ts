@@ -1,6 +1,6 @@
-import { loadHttpConfig } from '@tocsin/alerting';
-import { readYaml } from '@tocsin/runtime';
+import { loadHttpConfig } from '@tocsin/config-files';
 import { readHttpConfig, type HttpConfig } from '@tocsin/http-client';
+import { readYaml } from '@tocsin/runtime';
 import { JsonSettings } from '@tocsin/settings';
 
 /** What `--http.config.file` says; `folder`: where it is. Throws AppError. */

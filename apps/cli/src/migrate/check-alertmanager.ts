@@ -1,6 +1,6 @@
 /** Checks an `alertmanager.yml` by loading it as the server does. */
-import type { Configuration } from '@tocsin/alerting';
-import { outputSettings } from '@tocsin/alertmanager';
+import type { Configuration } from '@tocsin/alertmanager-config';
+import { outputSettings } from '@tocsin/alertmanager-features';
 import { AppError, orAppError } from '@tocsin/kernel';
 import { readYaml } from '@tocsin/runtime';
 import type { DocNode } from '@tocsin/settings';

@@ -1,11 +1,15 @@
 /** Loads Grafana's provisioning files with the code that the alertmanager and the scheduler use at their start. */
 import { dirname } from 'node:path';
-import { composeConfiguration, provisionedOrganisations, type ProvisioningFile } from '@tocsin/alerting';
+import {
+  composeConfiguration,
+  provisionedOrganisations,
+  type ProvisioningFile,
+} from '@tocsin/alertmanager-config';
 import { checkedConfiguration } from '@tocsin/alertmanager-core';
-import { decodeProvisioningFile, EXPRESSION_SOURCE, Pipeline } from '@tocsin/evaluation';
 import { AppError } from '@tocsin/kernel';
-import { settingsError, settingsWarnings } from '@tocsin/receivers-service';
+import { settingsError, settingsWarnings } from '@tocsin/receivers';
 import { readYaml } from '@tocsin/runtime';
+import { decodeProvisioningFile, EXPRESSION_SOURCE, Pipeline } from '@tocsin/scheduler-evaluation';
 import {
   invalidTemplates,
   loadRuleSet,

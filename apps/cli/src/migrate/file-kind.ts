@@ -1,5 +1,5 @@
 /** Recognises a YAML file by its keys, because people give these files any name. */
-import { isProvisioningFile } from '@tocsin/evaluation';
+import { isProvisioningFile } from '@tocsin/config-files';
 import type { DocNode } from '@tocsin/settings';
 
 /** What to do with the kinds of files that `tocsin migrate check` does not check. */

@@ -2,7 +2,7 @@
 import { AppError } from '@tocsin/kernel';
 import { formatMillis, instantOf, parseInstant, type Instant } from '@tocsin/model';
 import { parsePrometheusDurationMs } from '@tocsin/settings';
-import { timeOf } from '@tocsin/templating';
+import { timeOf } from '@tocsin/templates';
 import { printable } from './printable.ts';
 
 export { printable };

@@ -1,10 +1,9 @@
 /** `--rules`: what the recording would be if Prometheus had run other rules. */
 import { basename } from 'node:path';
-import { asSent, withBacktested, type Recording, type SentLabels } from '@tocsin/alerting';
-import type { ComparisonOptions } from '@tocsin/alertmanager';
-import type { AlertingRule } from '@tocsin/evaluation';
+import type { Recording, ComparisonOptions } from '@tocsin/alertmanager-features';
 import { append, messageOf } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
+import type { AlertingRule } from '@tocsin/scheduler-evaluation';
 import {
   backtest,
   type BacktestedRule,
@@ -12,6 +11,7 @@ import {
   type LoadedSource,
 } from '@tocsin/scheduler-service';
 import { isRecord, parsePrometheusDurationMs } from '@tocsin/settings';
+import { asSent, withBacktested, type SentLabels } from './rule-episodes.ts';
 import { CommandFailure, failWith, type CommandDeps } from '../command.ts';
 import { loadRuleFiles, missingMetricWarnings, dryRunDeps, ruleFileDeps } from '../rules/rule-source.ts';
 import type { PrometheusApi } from './prometheus-api.ts';

@@ -1,5 +1,5 @@
 import { dirname, isAbsolute, join } from 'node:path';
-import { loadForReplay, type ReplayConfiguration, type ReplayInput } from '@tocsin/alertmanager';
+import { loadForReplay, type ReplayConfiguration, type ReplayInput } from '@tocsin/alertmanager-features';
 import { AppError } from '@tocsin/kernel';
 import { readYaml } from '@tocsin/runtime';
 import type { Arguments, FlagSpecs } from '../arguments.ts';

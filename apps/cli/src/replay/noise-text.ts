@@ -1,5 +1,5 @@
 /** Shows the report of `tocsin noise` in 100 columns. */
-import type { NoiseFigures, NoiseReport, Remedy } from '@tocsin/alertmanager';
+import type { NoiseFigures, NoiseReport, Remedy } from '@tocsin/alertmanager-features';
 import { formatDuration } from '@tocsin/settings';
 import { printable, table } from '../output/table.ts';
 import { wrapped } from '../output/wrapped.ts';

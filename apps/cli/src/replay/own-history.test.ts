@@ -1,7 +1,7 @@
 /** `tocsin replay` against a real alertmanager that has run for some hours in virtual time. */
 import { setImmediate } from 'node:timers/promises';
-import type { NoiseReport, ReplayReport } from '@tocsin/alertmanager';
-import { callersOf, HOUR, MINUTE, TestAlertmanager } from '@tocsin/alertmanager/testing';
+import type { NoiseReport, ReplayReport } from '@tocsin/alertmanager-features';
+import { callersOf, HOUR, MINUTE, TestAlertmanager } from '@tocsin/alertmanager-features/testing';
 import { AppError, type Identity } from '@tocsin/kernel';
 import { annWith, grantOf } from '@tocsin/kernel/testing';
 import { readYaml } from '@tocsin/runtime';

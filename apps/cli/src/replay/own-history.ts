@@ -1,6 +1,5 @@
 /** Reads the past of the cluster at `--url`, which may be an alertmanager or the console service. */
-import type { Recording } from '@tocsin/alerting';
-import { latestSent, type SentMessages } from '@tocsin/alertmanager';
+import { latestSent, type Recording, type SentMessages } from '@tocsin/alertmanager-features';
 import { getNotifications, getRecording, NOTIFICATIONS_MAX } from '@tocsin/api';
 import { AppError, type WallMs } from '@tocsin/kernel';
 import { createMatcher, LabelSet } from '@tocsin/model';

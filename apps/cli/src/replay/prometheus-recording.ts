@@ -1,15 +1,9 @@
 /** Reads the episodes of a period from the series `ALERTS` of a Prometheus. */
-import {
-  AlertSamples,
-  asSent,
-  disappearanceStepMs,
-  type AlertSlice,
-  type Recording,
-  type SampledSeries,
-  type SentLabels,
-} from '@tocsin/alerting';
+import type { Recording } from '@tocsin/alertmanager-features';
 import { AppError, type WallMs } from '@tocsin/kernel';
 import type { SeriesAnswer } from '@tocsin/scheduler-service';
+import { AlertSamples, disappearanceStepMs, type AlertSlice, type SampledSeries } from './alert-samples.ts';
+import { asSent, type SentLabels } from './rule-episodes.ts';
 import { failWith } from '../command.ts';
 import type { PrometheusApi } from './prometheus-api.ts';
 import { listed } from './report-text.ts';

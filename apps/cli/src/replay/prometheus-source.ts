@@ -1,5 +1,5 @@
 /** The flags with which `tocsin replay` reads its alerts from a Prometheus. */
-import type { ComparisonOptions } from '@tocsin/alertmanager';
+import type { ComparisonOptions } from '@tocsin/alertmanager-features';
 import { AppError } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import { readYaml } from '@tocsin/runtime';

@@ -1,6 +1,6 @@
 /** The flags that choose what the reports of `tocsin replay` and `tocsin noise` show. */
-import { matchesAll } from '@tocsin/alerting';
-import type { ComparisonOptions } from '@tocsin/alertmanager';
+import { matchesAll } from '@tocsin/alertmanager-config';
+import type { ComparisonOptions } from '@tocsin/alertmanager-features';
 import { AppError } from '@tocsin/kernel';
 import { checkLocation } from '@tocsin/model';
 import type { Arguments, FlagSpecs } from '../arguments.ts';

@@ -1,5 +1,5 @@
 /** Shows the report of a replay in a terminal, or as Markdown for a pull request. Both have the same sections. */
-import type { ReplayReport } from '@tocsin/alertmanager';
+import type { ReplayReport } from '@tocsin/alertmanager-features';
 import { formatDuration } from '@tocsin/settings';
 import { printable, table } from '../output/table.ts';
 

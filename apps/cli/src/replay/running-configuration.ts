@@ -1,6 +1,11 @@
 /** Gets the configuration that runs at `--url`. Its secrets stay on the server, which only says which are unchanged. */
-import { secretsQuestion, withRoute, withVariableNames } from '@tocsin/alerting';
-import { loadForReplay, type ReplayConfiguration } from '@tocsin/alertmanager';
+import { withRoute } from '@tocsin/alertmanager-config';
+import {
+  secretsQuestion,
+  withVariableNames,
+  loadForReplay,
+  type ReplayConfiguration,
+} from '@tocsin/alertmanager-features';
 import { compareSecrets, getRouting } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import { withoutPassword } from '../alertmanager-client.ts';

@@ -1,6 +1,10 @@
 /** Chooses where `tocsin replay` and `tocsin noise` get their alerts from. */
-import { parseEpisodes, type Recording } from '@tocsin/alerting';
-import type { ComparisonOptions, SentMessages } from '@tocsin/alertmanager';
+import {
+  parseEpisodes,
+  type Recording,
+  type ComparisonOptions,
+  type SentMessages,
+} from '@tocsin/alertmanager-features';
 import type { Arguments, FlagSpecs } from '../arguments.ts';
 import type { CommandDeps } from '../command.ts';
 import { readOwnHistory, readSentMessages } from './own-history.ts';

@@ -1,6 +1,12 @@
 /** Replays the alerts of a rule test, and returns the messages. */
-import type { RecordedEpisode, RecordedSilence } from '@tocsin/alerting';
-import { replayedAlertmanager, loadForReplay, replay, type ReplayOptions } from '@tocsin/alertmanager';
+import {
+  replayedAlertmanager,
+  loadForReplay,
+  replay,
+  type RecordedEpisode,
+  type RecordedSilence,
+  type ReplayOptions,
+} from '@tocsin/alertmanager-features';
 import { AppError, unexpected } from '@tocsin/kernel';
 import { LabelSet, msOf, parseMatcher } from '@tocsin/model';
 import { readYaml } from '@tocsin/runtime';

@@ -1,5 +1,5 @@
 /** Decides in which language a query is written, and parses it if that is PromQL. */
-import { dialectOf, type GrafanaQuery } from '@tocsin/evaluation';
+import { dialectOf, type GrafanaQuery } from '@tocsin/scheduler-evaluation';
 import { promqlRefusal, type RuleQuery } from '@tocsin/scheduler-service';
 
 /** By the value of `--language`. */

@@ -1,7 +1,8 @@
 /** Runs a command with a server and files that a test makes up. */
+import type { OutsiderPorts } from '@tocsin/cluster-adapters';
 import { AppError } from '@tocsin/kernel';
 import { nodeClock, nodeTimers } from '@tocsin/runtime';
-import { outboundHttp, type OutsiderPorts } from '@tocsin/transport';
+import { outboundHttp } from '@tocsin/transport';
 import type { AlertmanagerClient } from '../alertmanager-client.ts';
 import type { CommandDeps, Connection } from '../command.ts';
 import { allCommands, runCommand } from '../commands.ts';

@@ -7,7 +7,7 @@ interface Case {
   readonly integration: string;
   readonly notifications: readonly { readonly requests: readonly { body?: string; raw?: string }[] }[];
 }
-const file = '../../../../conformance/receivers/golden-requests.json';
+const file = '../../../../tests/conformance/receivers/golden-requests.json';
 const { cases } = (await import(file)) as { cases: readonly Case[] };
 
 /** Returns the first message that the real Alertmanager sent in a recorded case. */

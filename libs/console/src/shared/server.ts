@@ -116,7 +116,7 @@ async function request<T>(
   return (text === '' ? undefined : JSON.parse(text)) as T;
 }
 
-/** Reads what `libs/api` does not declare. `path` is below `/api/v2/tocsin/`, unless it begins with a slash, like `/api/v2/silences`. */
+/** Reads what `libs/shared/api` does not declare. `path` is below `/api/v2/tocsin/`, unless it begins with a slash, like `/api/v2/silences`. */
 export const read = <T>(path: string): Promise<T> =>
   request(path, { signal: AbortSignal.timeout(TIMEOUT_MS) });
 

@@ -1,0 +1,10 @@
+export type { BusSettings } from './bus/bus-settings.ts';
+export { busTlsErrors, type BusTls } from './bus/bus-tls.ts';
+export { isAnyAddress } from './gossip/advertise.ts';
+export { runGossipThread, type GossipThreadData } from './gossip/gossip-thread.ts';
+export { memberlistCluster } from './gossip/memberlist-cluster.ts';
+export { openOutsider, type OutsiderPorts } from './gossip/outsider-ports.ts';
+export { systemResolver } from './gossip/resolver.ts';
+export { gossipSettings, gossipTransportOf } from './gossip/settings.ts';
+export { isGossipProtected, type GossipTransport } from './gossip/wire.ts';
+export { jetStreamPublisher } from './nats/jetstream.ts';

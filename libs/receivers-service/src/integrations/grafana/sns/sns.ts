@@ -1,5 +1,0 @@
-import { grafanaSns as schema } from '@tocsin/alerting';
-import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
-import { publish } from '../../sns/publish.ts';
-
-export const sns: IntegrationDefinition = defineIntegration(schema, (job) => publish(job.settings, job));

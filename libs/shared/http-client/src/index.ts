@@ -1,0 +1,12 @@
+export * from './answer.ts';
+export { awsErrorOf, awsHost } from './aws/answers.ts';
+export { awsCredentials, awsRegion, type Sigv4Settings } from './aws/credentials.ts';
+export { signatureHeaders } from './aws/signature.ts';
+export type { HttpConfigDeps, HttpContext } from './context.ts';
+export { CredentialCache } from './credential-cache.ts';
+export * from './form.ts';
+export { readHttpConfig, type HttpConfig } from './http-config.ts';
+export { httpPoster } from './http-poster.ts';
+export { HttpSender, type OutgoingRequest } from './http-sender.ts';
+export { decodePart, escapePath, parseHttpUrl, withSlash } from './http-url.ts';
+export * from './tls-config.ts';

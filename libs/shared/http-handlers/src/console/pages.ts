@@ -1,0 +1,61 @@
+/** The pages of the console besides Now and Story. `places.tsx` in `libs/console` lists them for the browser. */
+import {
+  getAlertPage,
+  getCluster,
+  getConfiguration,
+  getDeadLetters,
+  getNotifications,
+  getProblems,
+  getRecurringSilences,
+  getSilencePage,
+  pathOf,
+} from '@tocsin/api';
+import type { HttpRequest } from '@tocsin/kernel';
+import { all, last } from '../query-values.ts';
+
+export interface ConsolePage {
+  readonly path: RegExp;
+  /**
+   * The requests whose answers the document contains, with exactly the arguments that the page uses. The
+   * browser requests those that fail or take long itself.
+   */
+  readonly answers?: (request: HttpRequest) => readonly string[];
+}
+
+export const PAGES: readonly ConsolePage[] = [
+  {
+    path: /^\/silences$/,
+    answers: () => [
+      pathOf(getSilencePage, { expired: false, sort: 'endsAt', usage: true, limit: 50 }),
+      getRecurringSilences.path,
+    ],
+  },
+  // The browser turns these addresses, to which Grafana's links lead, into those of the Silence drawer.
+  { path: /^\/silences\// },
+  {
+    path: /^\/delivery$/,
+    answers: () => [
+      pathOf(getDeadLetters, { replicas: 'all' }),
+      pathOf(getNotifications, { from: '2000-01-01T00:00:00Z', limit: 40 }),
+    ],
+  },
+  { path: /^\/rules(?:\/[\w-]+)?$/, answers: ({ path }) => [path.slice(1)] },
+  { path: /^\/contact-points$/ },
+  { path: /^\/cluster$/, answers: () => [pathOf(getCluster, { replicas: 'all' }), 'backends'] },
+  { path: /^\/cluster\/configuration$/, answers: () => [getConfiguration.path] },
+  // Its request depends on the filters, and is refused for most people.
+  { path: /^\/cluster\/audit$/ },
+  { path: /^\/lab$/, answers: () => [pathOf(getAlertPage, { limit: 30 })] },
+  // Their requests depend on the time zone of the browser.
+  { path: /^\/history$/ },
+  { path: /^\/handover$/ },
+  { path: /^\/wall$/, answers: (request) => [wallPath(request)] },
+];
+
+const wallPath = (request: HttpRequest): string =>
+  pathOf(getProblems, {
+    filter: all(request, 'filter'),
+    receiver: last(request, 'receiver'),
+    tiles: last(request, 'by') || 'team',
+    limit: 1,
+  });

@@ -1,0 +1,18 @@
+export * from './memory-state-store.ts';
+export { memoryLeaseStore } from './memory-lease-store.ts';
+export { postgresLeaseStoreOn } from './postgres-lease-store.ts';
+export { PostgresDatabase } from './postgres-database.ts';
+export type { PostgresOptions } from './postgres-database.ts';
+export { sqlReader } from './sql-reader.ts';
+export type { OutboundSqlClient } from './sql-answer.ts';
+export * from './postgres-state-store.ts';
+export { postgresAppendOnlyStoreOn } from './append-only/postgres-store.ts';
+export { fileAppendOnlyStore } from './append-only/file-store.ts';
+export { databaseWithFiles } from './database-with-files.ts';
+export * from './local-postgres.ts';
+export { fileStateStore } from './file-state-store.ts';
+export { refuseEarlierFolder } from './state-folder.ts';
+export { nodeDisk } from './disk.ts';
+export { localCopy } from './local-copy.ts';
+export { fileRuleStore, warnOfUnusedEdits } from './file-rule-store.ts';
+export { postgresRuleStoreOn } from './postgres-rule-store.ts';

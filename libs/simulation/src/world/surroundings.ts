@@ -1,8 +1,0 @@
-import type { VirtualWorld } from '@tocsin/cluster/testing';
-import type { Trace } from './trace.ts';
-
-/** The parts of the universe that everything in it needs. */
-export interface Surroundings {
-  readonly world: VirtualWorld;
-  readonly trace: Trace;
-}

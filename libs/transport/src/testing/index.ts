@@ -1,2 +1,0 @@
-export * from './certificate.ts';
-export { endServers, startRedis, startRedisCluster, startSecureRedis, startSentinels } from './servers.ts';

@@ -1,0 +1,130 @@
+/**
+ * @module bench/main
+ *
+ * `npm run bench -- NAME…` measures Tocsin beside the real programs. Run `npm run build` first.
+ *
+ * These names run our alertmanager and Debian's under the same load, and compare the CPU time and memory of their
+ * processes. Without a name, all of them run:
+ *
+ *     intake single new listing notifications standby unchanged silences inhibition latency start rest
+ *     console tenants cells replay
+ *
+ * These run alone:
+ *
+ *     ha        breaks clusters of both in the same ways, and counts missing and duplicate notifications
+ *               [--scenario NAME] [--replicas N] [--only SIDE] [--peer-timeout SECONDS]; the default is 15 seconds
+ *     notify    measures delivery, also with slow and failing receivers
+ *               [--scenario NAME] [--scale SHARE]
+ *     rules     measures the evaluation of rules beside Prometheus and vmalert
+ *               [--scenario NAME] [--only SIDE] [--scale SHARE]
+ *     sizing    measures whole installations, and prints the table of docs/operations/sizing.md
+ *     silent-sender
+ *               kills Prometheus for 6 minutes, and counts false messages of both; it takes about 20 minutes
+ *     overload  shows whether people are notified by replicas that are short of CPU or memory
+ *               [ROW…]                pauses, small-log, large-log, storm, installation, kube-prometheus or restart
+ *               [--only tocsin|real]  runs one of the programs
+ *               [--dist FOLDER]       runs the dist/apps of another build
+ *               [--signals]           limits CPU with SIGSTOP and SIGCONT, even if it may create cgroups
+ *
+ * Several commands with `overload` may run side by side, but `restart` needs a free core. It ends with 0 if all goals
+ * were met, with 1 if one was missed, and with 2 if none was missed but one was not measured.
+ *
+ * REAL_ALERTMANAGER=FILE names another real Alertmanager.
+ */
+import { messageOf } from '@tocsin/kernel';
+import type { Stage } from '../e2e/support/processes.ts';
+import type { Row, RowOf } from './bench-stage.ts';
+import { benchCells } from './cells.ts';
+import { benchConsole } from './console.ts';
+import { benchHa } from './ha/ha.ts';
+import { benchInhibition } from './inhibition.ts';
+import { benchIntake } from './intake.ts';
+import { benchLatency } from './latency.ts';
+import { benchListing } from './listing.ts';
+import { benchNewAlerts } from './new-alerts.ts';
+import { benchNotifications } from './notifications.ts';
+import { benchNotify } from './notify/notify.ts';
+import { benchOverload } from './overload/overload.ts';
+import { benchReplay } from './replay.ts';
+import { benchRest } from './rest.ts';
+import { benchRules } from './rules/rules.ts';
+import { chosen, onStage, printHead, printRow, ratioOf, shown } from './run.ts';
+import { benchSilences } from './silences.ts';
+import { benchSilentSender } from './silent-sender.ts';
+import { benchSingle } from './single.ts';
+import { benchSizing } from './sizing.ts';
+import { benchStandby } from './standby.ts';
+import { benchStart } from './start.ts';
+import { benchTenants } from './tenants.ts';
+import { benchUnchanged } from './unchanged.ts';
+
+/** These add rows to one table. */
+const COMPARISONS: Readonly<Record<string, (stage: Stage, row: RowOf) => Promise<void>>> = {
+  intake: benchIntake,
+  single: benchSingle,
+  new: benchNewAlerts,
+  listing: benchListing,
+  notifications: benchNotifications,
+  standby: benchStandby,
+  unchanged: benchUnchanged,
+  silences: benchSilences,
+  inhibition: benchInhibition,
+  latency: benchLatency,
+  start: benchStart,
+  rest: benchRest,
+  console: benchConsole,
+  tenants: benchTenants,
+  cells: benchCells,
+  replay: benchReplay,
+};
+
+/** These have their own options and tables. */
+const OTHERS: Readonly<Record<string, (args: string[]) => Promise<void>>> = {
+  ha: benchHa,
+  notify: benchNotify,
+  rules: benchRules,
+  sizing: benchSizing,
+  overload: benchOverload,
+  'silent-sender': benchSilentSender,
+};
+
+async function compare(args: string[]): Promise<void> {
+  const names = chosen('benchmark', args.length > 0 ? args : undefined, Object.keys(COMPARISONS));
+  const rows = new Map<string, Row>();
+  const row: RowOf = (what, unit, isRate, goal) => {
+    const found = rows.get(what) ?? {
+      what,
+      unit,
+      isRate,
+      values: new Map(),
+      ...(goal === undefined ? {} : { goal }),
+    };
+    rows.set(what, found);
+    return found;
+  };
+  for (const [name, run] of Object.entries(COMPARISONS))
+    if (names.includes(name)) await onStage(name, (stage) => run(stage, row));
+  printHead(['what', 'unit', 'real', 'tocsin', 'times better', 'goal']);
+  for (const { what, unit, values, isRate, goal } of rows.values()) {
+    const [real, ours] = [values.get('real'), values.get('tocsin')];
+    const goalText = goal === undefined ? '' : real === undefined ? `${goal} ${unit}` : String(goal);
+    printRow([
+      what,
+      unit,
+      shown(real),
+      shown(ours),
+      isRate ? ratioOf(ours, real) : ratioOf(real, ours),
+      goalText,
+    ]);
+  }
+}
+
+const args = process.argv.slice(2);
+try {
+  await (OTHERS[args[0] ?? '']?.(args.slice(1)) ?? compare(args));
+} catch (error) {
+  console.error(`${messageOf(error)}\nnpm run bench -- --help lists all benchmarks and their options.`);
+  process.exitCode = 2;
+}
+// A connection to a replica that was killed would keep the process for minutes.
+process.exit();
