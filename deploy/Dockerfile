@@ -29,7 +29,7 @@ RUN apt-get update && apt-get install -y --no-install-recommends tini ca-certifi
 COPY --from=build /src/dist/release/programs /opt/tocsin
 COPY --chmod=755 deploy/healthy.sh /opt/tocsin/healthy.sh
 RUN set -e; \
-    for program in alertmanager scheduler receivers console; do ln -sf "/opt/tocsin/bin/tocsin-$program" "/bin/$program"; done; \
+    for program in alertmanager scheduler receivers gateway; do ln -sf "/opt/tocsin/bin/tocsin-$program" "/bin/$program"; done; \
     for name in tocsin amtool; do ln -sf /opt/tocsin/bin/tocsin "/bin/$name"; done
 LABEL org.opencontainers.image.licenses=Apache-2.0
 ENV NODE_ENV=production
@@ -50,7 +50,7 @@ EXPOSE 9093
 ENTRYPOINT ["tini", "-s", "--", "/bin/alertmanager"]
 CMD ["--config.file=/etc/alertmanager/alertmanager.yml", "--storage.path=/alertmanager"]
 
-# In this image, the first word of the command selects the program: alertmanager, scheduler, receivers, console or tocsin.
+# In this image, the first word of the command selects the program: alertmanager, scheduler, receivers, gateway or tocsin.
 FROM programs AS tocsin
 RUN install -d -o 1000 -g 0 -m 775 /data
 ENV TOCSIN_STORAGE_PATH=/data

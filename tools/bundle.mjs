@@ -86,8 +86,8 @@ for (const file of [main, ...chunks.map(({ path }) => path)])
 
 const sources = Object.values(bundled.metafile.outputs).flatMap((output) => Object.keys(output.inputs));
 
-// Every alertmanager serves the console, and so does the console service.
-if (app === 'alertmanager' || app === 'console') {
+// Every alertmanager serves the console, and so does the gateway.
+if (app === 'alertmanager' || app === 'gateway') {
   const { buildConsole } = await import('./console.mjs');
   sources.push(...(await buildConsole(join(outdir, 'console'))));
 }

@@ -42,7 +42,7 @@ export async function buildConsole(outDir) {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const [built, copy] = ['alertmanager', 'console'].map((app) => join(root, 'dist/apps', app, 'console'));
+  const [built, copy] = ['alertmanager', 'gateway'].map((app) => join(root, 'dist/apps', app, 'console'));
   await buildConsole(built);
   rmSync(copy, { recursive: true, force: true });
   cpSync(built, copy, { recursive: true });

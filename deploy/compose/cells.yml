@@ -15,15 +15,15 @@ services:
       TOCSIN_CLUSTER_PEER: cell-2:9094
       # The cells stay apart, even if a container gets the IP address that one of the other cell had.
       TOCSIN_CLUSTER_LABEL: cell-2
-  # The schedulers and the console service know all cells. Prometheus sends its alerts to the console service.
+  # The schedulers and the gateway know all cells. Prometheus sends its alerts to the gateway.
   scheduler:
     extends: { file: common.yml, service: scheduler }
     environment:
       TOCSIN_ALERTMANAGER_ADDRESS: dns:///alertmanager:9095,dns:///cell-2:9095
-  console:
-    extends: { file: common.yml, service: console }
+  gateway:
+    extends: { file: common.yml, service: gateway }
     command:
-      - console
+      - gateway
       - --cluster.secret-file=/run/tocsin/secret
       - --alertmanager.url=dns+http://alertmanager:9093
       - --alertmanager.url=dns+http://cell-2:9093

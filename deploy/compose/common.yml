@@ -66,10 +66,10 @@ services:
     deploy: { replicas: 2 }
 
   # The one address for browsers and API clients. The replicas publish no ports, so there can be any number.
-  console:
+  gateway:
     extends: { service: tocsin }
     command:
-      - console
+      - gateway
       - --cluster.secret-file=/run/tocsin/secret
       - --alertmanager.url=dns+http://alertmanager:9093
       - --scheduler.url=dns+http://scheduler:9096

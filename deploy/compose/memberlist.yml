@@ -8,7 +8,7 @@ services:
       TOCSIN_CLUSTER_PEER: alertmanager:9094
   scheduler: { extends: { file: common.yml, service: scheduler } }
   receivers: { extends: { file: common.yml, service: receivers } }
-  console: { extends: { file: common.yml, service: console } }
+  gateway: { extends: { file: common.yml, service: gateway } }
   secret: { extends: { file: common.yml, service: secret } }
   sink: { extends: { file: common.yml, service: sink } }
   postgres: { extends: { file: common.yml, service: postgres } }

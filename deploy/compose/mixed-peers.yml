@@ -26,7 +26,7 @@ services:
       # Prometheus sends to all three. The scheduler uses gRPC, which Prometheus Alertmanager does not support.
       TOCSIN_ALERTMANAGER_ADDRESS: dns:///tocsin:9095
   receivers: { extends: { file: common.yml, service: receivers } }
-  console: { extends: { file: common.yml, service: console } }
+  gateway: { extends: { file: common.yml, service: gateway } }
   secret: { extends: { file: common.yml, service: secret } }
   sink: { extends: { file: common.yml, service: sink } }
   postgres: { extends: { file: common.yml, service: postgres } }

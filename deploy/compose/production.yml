@@ -4,7 +4,7 @@ name: tocsin
 
 x-tocsin: &tocsin
   image: ${TOCSIN_IMAGE:-tocsin:0.1.0}
-  # The service `console` builds the image. Several builds with the same tag would fail each other.
+  # The service `gateway` builds the image. Several builds with the same tag would fail each other.
   pull_policy: never
   read_only: true
   cap_drop: [ALL]
@@ -58,11 +58,11 @@ services:
     command: [receivers, --cluster.secret-file=/run/secrets/cluster-secret]
     deploy: { replicas: 2 }
 
-  console:
+  gateway:
     <<: *tocsin
     build: { context: ../.., dockerfile: deploy/Dockerfile, args: [TOCSIN_REVISION] }
     command:
-      - console
+      - gateway
       - --cluster.secret-file=/run/secrets/cluster-secret
       - --alertmanager.url=dns+http://alertmanager:9093
       - --scheduler.url=dns+http://scheduler:9096

@@ -28,7 +28,7 @@ services:
     restart: on-failure
   scheduler: { extends: { file: common.yml, service: scheduler } }
   receivers: { extends: { file: common.yml, service: receivers } }
-  console: { extends: { file: common.yml, service: console } }
+  gateway: { extends: { file: common.yml, service: gateway } }
   secret: { extends: { file: common.yml, service: secret } }
   sink: { extends: { file: common.yml, service: sink } }
   postgres: { extends: { file: common.yml, service: postgres } }

@@ -30,7 +30,7 @@ services:
     deploy: { replicas: 3 }
   scheduler: { extends: { file: common.yml, service: scheduler } }
   receivers: { extends: { file: common.yml, service: receivers } }
-  console: { extends: { file: common.yml, service: console } }
+  gateway: { extends: { file: common.yml, service: gateway } }
   secret: { extends: { file: common.yml, service: secret } }
   sink: { extends: { file: common.yml, service: sink } }
   postgres: { extends: { file: common.yml, service: postgres } }

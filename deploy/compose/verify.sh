@@ -5,7 +5,7 @@
 set -eu
 setup=${1:?"usage: $0 memberlist|redis-standalone|redis-cluster|redis-sentinel|mixed-peers|cells"}
 sink=${SINK:-http://localhost:9080}
-console=${CONSOLE:-http://localhost:3000}
+gateway=${GATEWAY:-http://localhost:3000}
 prometheus=${PROMETHEUS:-http://localhost:9090}
 compose="docker compose -f $(dirname "$0")/$setup.yml"
 kill_one=${KILL_ONE:-"docker kill \$($compose ps -q alertmanager | head -n 1)"}
@@ -31,7 +31,7 @@ meet() {
 # The cell that starts first gets all tenants, and the other one takes its share after about 20 seconds. The alerts
 # below belong to the default tenant, so it is pinned to the cell that loses an alertmanager.
 spread() {
-  cells=$console/api/v2/tocsin/cells
+  cells=$gateway/api/v2/tocsin/cells
   tries=90
   until [ "$(curl -fsS "$cells" | grep -o '"cell":"cell-[12]","epoch"' | sort -u | wc -l)" -eq 2 ]; do
     tries=$((tries - 1))
@@ -68,8 +68,8 @@ fire() {
     count=$(notified $rule "$1")
     [ "$count" -eq 1 ] || fail "$((count)) notifications of $rule $2; expected 1"
   done
-  curl -fsS "$console/api/v2/alerts" | grep -q "\"alarm\":\"$1\"" || fail "the console does not show the alert $2"
-  curl -fsS "$console/api/v1/rules" | grep -q AlarmSeenByScheduler || fail "the console does not show the rule $2"
+  curl -fsS "$gateway/api/v2/alerts" | grep -q "\"alarm\":\"$1\"" || fail "the console does not show the alert $2"
+  curl -fsS "$gateway/api/v1/rules" | grep -q AlarmSeenByScheduler || fail "the console does not show the rule $2"
 }
 
 meet

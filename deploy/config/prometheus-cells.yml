@@ -14,6 +14,6 @@ scrape_configs:
         port: 9093
 alerting:
   alertmanagers:
-    # The console service is one address in front of all cells, so alerts still arrive when a whole cell is down.
+    # The gateway is one address in front of all cells, so alerts still arrive when a whole cell is down.
     - static_configs:
-        - targets: ['console:3000']
+        - targets: ['gateway:3000']

@@ -18,7 +18,7 @@ groups:
         expr: |-
           count by (namespace, job) (changes(process_start_time_seconds{job="tocsin-alertmanager"}[10m]) > 4)
             / count by (namespace, job) (up{job="tocsin-alertmanager"}) >= 0.5
-          unless on (namespace) last_over_time(ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|console)", alertstate="firing", alertname="AlertmanagerClusterDown"}[10m])
+          unless on (namespace) last_over_time(ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|gateway)", alertstate="firing", alertname="AlertmanagerClusterDown"}[10m])
         for: 5m
         labels:
           severity: critical
@@ -28,20 +28,20 @@ groups:
           runbook_url: docs/runbooks/AlertmanagerClusterCrashlooping.md
       - alert: TocsinServiceDown
         expr: |-
-          group by (namespace, job) (last_over_time(up{job=~"tocsin-(alertmanager|receivers|scheduler|console)"}[1d]))
-          unless group by (namespace, job) (up{job=~"tocsin-(alertmanager|receivers|scheduler|console)"} == 1)
+          group by (namespace, job) (last_over_time(up{job=~"tocsin-(alertmanager|receivers|scheduler|gateway)"}[1d]))
+          unless group by (namespace, job) (up{job=~"tocsin-(alertmanager|receivers|scheduler|gateway)"} == 1)
           unless group by (namespace, job) (last_over_time(up{job="tocsin-alertmanager"}[1d]))
         for: 2m
         labels:
           severity: critical
         annotations:
-          summary: All schedulers, all receivers or all console services are down.
+          summary: All schedulers, all receivers or all gateways are down.
           description: No replica of {{ $labels.job }} answers. Alerts that depend on this service reach nobody.
           runbook_url: docs/runbooks/TocsinServiceDown.md
       - alert: TocsinReplicaDown
         expr: |-
-          (avg_over_time(up{job=~"tocsin-(alertmanager|receivers|scheduler|console)"}[5m]) < 0.5 or changes(process_start_time_seconds{job=~"tocsin-(alertmanager|receivers|scheduler|console)"}[10m]) > 4)
-          unless on (namespace, job) ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|console)", alertstate="firing",
+          (avg_over_time(up{job=~"tocsin-(alertmanager|receivers|scheduler|gateway)"}[5m]) < 0.5 or changes(process_start_time_seconds{job=~"tocsin-(alertmanager|receivers|scheduler|gateway)"}[10m]) > 4)
+          unless on (namespace, job) ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|gateway)", alertstate="firing",
             alertname=~"AlertmanagerClusterDown|AlertmanagerClusterCrashlooping|TocsinServiceDown"}
         for: 10m
         labels:
@@ -54,7 +54,7 @@ groups:
         expr: |-
           min by (namespace, job) (max_over_time(alertmanager_cluster_members{job="tocsin-alertmanager"}[5m]))
             < count by (namespace, job) (max_over_time(alertmanager_cluster_members{job="tocsin-alertmanager"}[5m]))
-          unless on (namespace) ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|console)", alertstate="firing",
+          unless on (namespace) ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|gateway)", alertstate="firing",
             alertname=~"AlertmanagerClusterDown|AlertmanagerClusterCrashlooping"}
         for: 10m
         labels:
@@ -64,7 +64,7 @@ groups:
           description: A replica of {{ $labels.job }} sees only {{ $value }} of the running members, so people are notified twice and silences do not apply everywhere. Run "tocsin doctor".
           runbook_url: docs/runbooks/AlertmanagerMembersInconsistent.md
       - alert: TocsinDatabaseUnreachable
-        expr: max by (namespace, job) (tocsin_database_unreachable{job=~"tocsin-(alertmanager|receivers|scheduler|console)"}) == 1
+        expr: max by (namespace, job) (tocsin_database_unreachable{job=~"tocsin-(alertmanager|receivers|scheduler|gateway)"}) == 1
         for: 10m
         labels:
           severity: warning
@@ -72,18 +72,18 @@ groups:
           summary: The database does not accept data.
           description: "{{ $labels.job }} cannot write to the database. Alerting continues. The log says what is wrong."
           runbook_url: docs/runbooks/TocsinDatabaseUnreachable.md
-      - alert: TocsinConsoleBackendUnreachable
+      - alert: TocsinGatewayBackendUnreachable
         expr: |-
-          min by (namespace, job, backend) (tocsin_console_backend_up{job="tocsin-console"}) == 0
-          unless on (namespace) ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|console)", alertstate="firing",
+          min by (namespace, job, backend) (tocsin_gateway_backend_up{job="tocsin-gateway"}) == 0
+          unless on (namespace) ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|gateway)", alertstate="firing",
             alertname=~"AlertmanagerClusterDown|AlertmanagerClusterCrashlooping|TocsinServiceDown|TocsinReplicaDown"}
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: The console service cannot reach an alertmanager or a scheduler.
+          summary: The gateway cannot reach an alertmanager or a scheduler.
           description: The health checks of {{ $labels.backend }} fail. /api/v2/tocsin/backends shows the error.
-          runbook_url: docs/runbooks/TocsinConsoleBackendUnreachable.md
+          runbook_url: docs/runbooks/TocsinGatewayBackendUnreachable.md
       - alert: AlertmanagerFailedReload
         expr: min by (namespace, job) (max_over_time(alertmanager_config_last_reload_successful{job="tocsin-alertmanager"}[5m])) == 0
         for: 10m
@@ -96,7 +96,7 @@ groups:
       - alert: AlertmanagerConfigInconsistent
         expr: |-
           count by (namespace, job) (count_values by (namespace, job) ("hash", alertmanager_config_hash{job="tocsin-alertmanager"})) > 1
-          unless on (namespace) ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|console)", alertstate="firing", alertname="AlertmanagerFailedReload"}
+          unless on (namespace) ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|gateway)", alertstate="firing", alertname="AlertmanagerFailedReload"}
         for: 20m
         labels:
           severity: critical
@@ -155,7 +155,7 @@ groups:
           )
           unless on (namespace) (
             ALERTS{job="tocsin-receivers", alertstate="firing", alertname="TocsinServiceDown"}
-            or ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|console)", alertstate="firing", alertname="TocsinReceiversUnreachable"}
+            or ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|gateway)", alertstate="firing", alertname="TocsinReceiversUnreachable"}
           )
         for: 4m
         labels:
@@ -173,10 +173,10 @@ groups:
             / sum by (namespace, job, instance, integration) (rate(alertmanager_notifications_total{job="tocsin-alertmanager"}[15m]))
           ) > 0.01
           unless on (namespace, integration)
-            last_over_time(ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|console)", alertstate="firing", alertname="TocsinDestinationFailing"}[15m])
+            last_over_time(ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|gateway)", alertstate="firing", alertname="TocsinDestinationFailing"}[15m])
           unless on (namespace) last_over_time(ALERTS{job="tocsin-receivers", alertstate="firing", alertname="TocsinServiceDown"}[15m])
           unless on (namespace)
-            last_over_time(ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|console)", alertstate="firing", alertname="TocsinReceiversUnreachable"}[15m])
+            last_over_time(ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|gateway)", alertstate="firing", alertname="TocsinReceiversUnreachable"}[15m])
         for: 5m
         labels:
           severity: critical
@@ -190,11 +190,11 @@ groups:
             rate(alertmanager_notifications_failed_total{job="tocsin-alertmanager", reason!="contextCanceled"}[15m])
           )
           / sum by (namespace, job, instance, integration) (rate(alertmanager_notifications_total{job="tocsin-alertmanager"}[15m])) > 0.01
-          unless on (namespace, integration) last_over_time(ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|console)", alertstate="firing",
+          unless on (namespace, integration) last_over_time(ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|gateway)", alertstate="firing",
             alertname=~"TocsinDestinationFailing|AlertmanagerClusterFailedToSendAlerts"}[15m])
           unless on (namespace) last_over_time(ALERTS{job="tocsin-receivers", alertstate="firing", alertname="TocsinServiceDown"}[15m])
           unless on (namespace)
-            last_over_time(ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|console)", alertstate="firing", alertname="TocsinReceiversUnreachable"}[15m])
+            last_over_time(ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|gateway)", alertstate="firing", alertname="TocsinReceiversUnreachable"}[15m])
         for: 10m
         labels:
           severity: warning
@@ -207,10 +207,10 @@ groups:
           max by (namespace, job, tenant, receiver, integration, index) (
             tocsin_canary_last_delivered_timestamp_seconds{job="tocsin-alertmanager"}
           ) == 0
-          unless on (namespace, integration) ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|console)", alertstate="firing",
+          unless on (namespace, integration) ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|gateway)", alertstate="firing",
             alertname=~"TocsinDestinationFailing|AlertmanagerClusterFailedToSendAlerts"}
           unless on (namespace) ALERTS{job="tocsin-receivers", alertstate="firing", alertname="TocsinServiceDown"}
-          unless on (namespace) ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|console)", alertstate="firing", alertname="TocsinReceiversUnreachable"}
+          unless on (namespace) ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|gateway)", alertstate="firing", alertname="TocsinReceiversUnreachable"}
         for: 15m
         labels:
           severity: warning
@@ -232,7 +232,7 @@ groups:
             sum by (namespace, job, instance) (increase(tocsin_cluster_duplicate_notifications_total{job="tocsin-alertmanager"}[1h]))
           ) >= 3
           unless on (namespace)
-            last_over_time(ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|console)", alertstate="firing", alertname="AlertmanagerMembersInconsistent"}[2h])
+            last_over_time(ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|gateway)", alertstate="firing", alertname="AlertmanagerMembersInconsistent"}[2h])
         labels:
           severity: warning
         annotations:
@@ -281,7 +281,7 @@ groups:
             rate(prometheus_rule_group_iterations_missed_total{job="tocsin-scheduler"}[10m])
             or rate(grafana_alerting_schedule_rule_evaluations_missed_total{job="tocsin-scheduler"}[10m])
           ) > 0
-          unless on (namespace) ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|console)", alertstate="firing", alertname="TocsinEvaluationsFailing"}
+          unless on (namespace) ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|gateway)", alertstate="firing", alertname="TocsinEvaluationsFailing"}
         for: 20m
         labels:
           severity: warning
@@ -312,7 +312,7 @@ groups:
           max by (namespace, job, check) (tocsin_cluster_findings{job="tocsin-alertmanager", check!~"heartbeat|alert-exchange|foreign-member"}) > 0
           unless on (namespace) ALERTS{job="tocsin-alertmanager", alertstate="firing",
             alertname=~"(Alertmanager|Tocsin).+", alertname!="TocsinClusterCheckFailing"}
-          unless on (namespace) ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|console)", alertstate="firing",
+          unless on (namespace) ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|gateway)", alertstate="firing",
             alertname=~"TocsinServiceDown|TocsinReplicaDown|TocsinSchedulerCannotSendAlerts"}
         for: 25m
         labels:

@@ -1,7 +1,7 @@
 /**
  * 200 tenants in one, two and four cells of two alertmanagers. The installations run at the same time, so that changes
  * in the speed of the machine affect all alike. A replica is idle before the tenants are added. All alerts go through
- * the console service. Afterwards one of two cells is killed, and its failover is timed. `CELLS_SCALE=0.2` shortens the
+ * the gateway. Afterwards one of two cells is killed, and its failover is timed. `CELLS_SCALE=0.2` shortens the
  * run and its load, to try the benchmark itself. `CELLS_ALERTS=100` gives each tenant 100 alerts instead of 250.
  */
 import {
@@ -140,7 +140,7 @@ export async function benchCells(outer: Stage, row: RowOf): Promise<void> {
 type Show = (what: string, unit: string, value: number, goal?: number) => void;
 
 interface Measured extends Installation {
-  /** The address of its console service. */
+  /** The address of its gateway. */
   readonly url: string;
 }
 

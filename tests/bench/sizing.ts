@@ -84,7 +84,7 @@ interface Installation {
   readonly consoleUrl: string;
 }
 
-/** Starts as many replicas as the Helm chart does, but only one console service. */
+/** Starts as many replicas as the Helm chart does, but only one gateway. */
 export async function install(stage: Stage, size: Size, webhookUrl: string): Promise<Installation> {
   const env = { TOCSIN_CLUSTER_SECRET_FILE: stage.file('secret', randomBytes(32).toString('base64')) };
   const [{ url: databaseUrl }, source, receivers, plans] = await Promise.all([
@@ -124,7 +124,7 @@ export async function install(stage: Stage, size: Size, webhookUrl: string): Pro
     alertmanager: replicas.map((each) => each.process),
     scheduler: schedulers.map((each) => each.process),
     receivers: receivers.map((each) => each.process),
-    console: [await stage.app('console', 'console', [`--web.listen-address=${address}`, ...backends], env)],
+    gateway: [await stage.app('gateway', 'gateway', [`--web.listen-address=${address}`, ...backends], env)],
   };
   return {
     size,

@@ -26,7 +26,7 @@ interface Manifest {
   };
 }
 
-const COMPONENTS = ['alertmanager', 'receivers', 'scheduler', 'console'];
+const COMPONENTS = ['alertmanager', 'receivers', 'scheduler', 'gateway'];
 const read = (path: string): string => readFileSync(join(rootDir, path), 'utf8');
 const on = { enabled: true };
 const config = 'route: { receiver: a }\n';
@@ -178,7 +178,7 @@ describe.skipIf(!hasCondaPrograms())('the Helm chart', () => {
       '--cell.name=cell-2',
       '--cluster.label=tocsin-cell-2',
     ]);
-    for (const name of ['scheduler', 'console'])
+    for (const name of ['scheduler', 'gateway'])
       expect(flags(`Deployment tocsin-${name}`, /^--alertmanager\./)).toEqual([
         expect.stringContaining('/tocsin-alertmanager:'),
         expect.stringContaining('/tocsin-cell-2:'),
@@ -263,12 +263,12 @@ describe.skipIf(!hasCondaPrograms())('the Helm chart', () => {
         given: except(
           /^(config|rules|existing(Rules|Data)|dataSources|security\.file|externalAlertm|ingress|tls)/,
         ),
-        absent: /^(receivers|scheduler|console)\./,
+        absent: /^(receivers|scheduler|gateway)\./,
       },
       {
         mode: 'scheduler',
         given: except(
-          /^(config|rules$|existing(Secret|Rules)|dataSources|security\.file|externalUrl|demo|console.imageTag)/,
+          /^(config|rules$|existing(Secret|Rules)|dataSources|security\.file|externalUrl|demo|gateway.imageTag)/,
         ),
         absent: /^(alertmanager|receivers)\./,
       },

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { environmentNames, resolveSettings, type SettingSpec, type SettingsTable } from '@tocsin/settings';
 import { settings as alertmanager } from '../../apps/alertmanager/src/settings.ts';
-import { settings as consoleService } from '../../apps/console/src/settings.ts';
+import { settings as gateway } from '../../apps/gateway/src/settings.ts';
 import { settings as receivers } from '../../apps/receivers/src/settings.ts';
 import { settings as scheduler } from '../../apps/scheduler/src/settings.ts';
 import { rootDir } from '../tidy/house.ts';
@@ -12,7 +12,7 @@ const tables: Readonly<Record<string, SettingsTable>> = {
   alertmanager,
   scheduler,
   receivers,
-  console: consoleService,
+  gateway,
 };
 export const read = (path: string): string => readFileSync(join(rootDir, path), 'utf8');
 

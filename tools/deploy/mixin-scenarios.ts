@@ -32,7 +32,7 @@ const sent = (replicas: string): string => `alertmanager_notifications_total ${r
 const failed = (replicas: string, reason = 'other'): string =>
   `alertmanager_notifications_failed_total ${replicas} integration="slack",reason="${reason}"`;
 const finding = (check: string): Series => ({ [`tocsin_cluster_findings a0 check="${check}"`]: raised });
-const backendDown = { 'tocsin_console_backend_up c0,c1 backend="b"': down };
+const backendDown = { 'tocsin_gateway_backend_up c0,c1 backend="b"': down };
 const lateCanary = { [`tocsin_canary_last_delivered_timestamp_seconds a0,a1,a2 ${slack}`]: down };
 const stuckQueue = (replicas: string): Series => ({
   [`prometheus_notifications_queue_length ${replicas} alertmanager="a0"`]: raised,
@@ -122,9 +122,9 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     series: { 'tocsin_database_unreachable a0,a1,a2': raised, ...finding('database') },
     fires: ['TocsinDatabaseUnreachable'],
   },
-  'the console service cannot reach a running replica': {
+  'the gateway cannot reach a running replica': {
     series: backendDown,
-    fires: ['TocsinConsoleBackendUnreachable{backend="b"}'],
+    fires: ['TocsinGatewayBackendUnreachable{backend="b"}'],
   },
   'a reload fails on one replica': {
     series: {

@@ -15,7 +15,7 @@ const JOBS: Readonly<Record<string, string>> = {
   a: 'alertmanager',
   r: 'receivers',
   s: 'scheduler',
-  c: 'console',
+  c: 'gateway',
 };
 
 /** Each scenario is a cluster in its own namespace. This is fast, and shows that clusters do not affect each other. */

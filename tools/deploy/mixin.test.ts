@@ -47,7 +47,7 @@ it('has runbooks only for alerts, and only with commands, flags and metrics that
     for (const [, flag] of call.matchAll(/ (--[\w.-]+)/g))
       expect(`${section}${sections[1]}`, line).toMatch(new RegExp(`\`${flag}[=\`]`));
   }
-  const reference = ['cli', 'metrics', 'settings-alertmanager', 'settings-scheduler', 'settings-console']
+  const reference = ['cli', 'metrics', 'settings-alertmanager', 'settings-scheduler', 'settings-gateway']
     .map((name) => read(`docs/reference/${name}.md`))
     .join('\n');
   const names = text.match(/(?<=`)(?:--[\w.-]+|(?:tocsin|prometheus)_\w+|alertmanager_(?!max)\w+)/g) ?? [];

@@ -38,8 +38,8 @@ const jobs = {
   $alertmanagers: 'job="tocsin-alertmanager"',
   $receivers: 'job="tocsin-receivers"',
   $schedulers: 'job="tocsin-scheduler"',
-  $consoles: 'job="tocsin-console"',
-  $services: 'job=~"tocsin-(alertmanager|receivers|scheduler|console)"',
+  $gateways: 'job="tocsin-gateway"',
+  $services: 'job=~"tocsin-(alertmanager|receivers|scheduler|gateway)"',
 };
 const notices = Object.entries(checks).flatMap(([name, { severity }]) => (severity === 'notice' ? name : []));
 

@@ -51,7 +51,7 @@ const METRIC_SECTIONS: Readonly<Record<string, RegExp>> = {
   Cluster: /^libs\/cluster\//,
   Scheduler: /^libs\/scheduler\//,
   Receivers: /^libs\/receivers\//,
-  'Console service': /^libs\/gateway\//,
+  Gateway: /^libs\/gateway\//,
   'Storage, connections and processes': /./,
 };
 

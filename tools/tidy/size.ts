@@ -7,7 +7,7 @@ import { isTest, type Finding, type House } from './house.ts';
 const BUDGETS: Readonly<Record<string, number>> = {
   'apps/alertmanager': 1_900,
   'apps/cli': 9_400,
-  'apps/console': 250,
+  'apps/gateway': 250,
   'apps/receivers': 200,
   'apps/scheduler': 1_250,
   'libs/alerting': 16_000,

@@ -230,7 +230,7 @@ scheduler:
     requests: { cpu: 100m, memory: 256Mi }
     limits: { memory: 1Gi }
 
-console:
+gateway:
   replicas: 2
   autoscaling: { enabled: false, maxReplicas: 6, targetCpuPercent: 80 }
   minReadySeconds: 5

@@ -55,9 +55,9 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: tocsin-console
+  name: tocsin-gateway
   labels:
-    app.kubernetes.io/component: console
+    app.kubernetes.io/component: gateway
     app.kubernetes.io/instance: tocsin
     app.kubernetes.io/name: tocsin
 spec:
@@ -65,7 +65,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: tocsin
       app.kubernetes.io/instance: "tocsin"
-      app.kubernetes.io/component: console
+      app.kubernetes.io/component: gateway
   policyTypes: [Ingress]
   ingress:
     - ports: [{ port: 9093, protocol: TCP }]
@@ -187,9 +187,9 @@ spec:
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: tocsin-console
+  name: tocsin-gateway
   labels:
-    app.kubernetes.io/component: console
+    app.kubernetes.io/component: gateway
     app.kubernetes.io/instance: tocsin
     app.kubernetes.io/name: tocsin
 spec:
@@ -199,7 +199,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: tocsin
       app.kubernetes.io/instance: "tocsin"
-      app.kubernetes.io/component: console
+      app.kubernetes.io/component: gateway
 ---
 # Source: tocsin/templates/workloads.yaml
 apiVersion: policy/v1
@@ -284,9 +284,9 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: tocsin-console
+  name: tocsin-gateway
   labels:
-    app.kubernetes.io/component: console
+    app.kubernetes.io/component: gateway
     app.kubernetes.io/instance: tocsin
     app.kubernetes.io/name: tocsin
 spec:
@@ -294,7 +294,7 @@ spec:
   selector:
     app.kubernetes.io/name: tocsin
     app.kubernetes.io/instance: "tocsin"
-    app.kubernetes.io/component: console
+    app.kubernetes.io/component: gateway
   ports:
     - { name: http, port: 9093, protocol: TCP }
 ---
@@ -346,9 +346,9 @@ spec:
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: tocsin-console
+  name: tocsin-gateway
   labels:
-    app.kubernetes.io/component: console
+    app.kubernetes.io/component: gateway
     app.kubernetes.io/instance: tocsin
     app.kubernetes.io/name: tocsin
 spec:
@@ -360,11 +360,11 @@ spec:
     matchLabels:
       app.kubernetes.io/name: tocsin
       app.kubernetes.io/instance: "tocsin"
-      app.kubernetes.io/component: console
+      app.kubernetes.io/component: gateway
   template:
     metadata:
       labels:
-        app.kubernetes.io/component: console
+        app.kubernetes.io/component: gateway
         app.kubernetes.io/instance: tocsin
         app.kubernetes.io/name: tocsin
         tocsin/program: console
@@ -387,7 +387,7 @@ spec:
             matchLabels:
               app.kubernetes.io/name: tocsin
               app.kubernetes.io/instance: "tocsin"
-              app.kubernetes.io/component: console
+              app.kubernetes.io/component: gateway
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
@@ -395,9 +395,9 @@ spec:
             matchLabels:
               app.kubernetes.io/name: tocsin
               app.kubernetes.io/instance: "tocsin"
-              app.kubernetes.io/component: console
+              app.kubernetes.io/component: gateway
       containers:
-        - name: console
+        - name: gateway
           image: tocsin:0.1.0
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError
@@ -412,7 +412,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
           args:
-            - console
+            - gateway
             - --cluster.secret-file=/etc/tocsin/cluster/secret
             - --web.listen-address=:9093
             - --alertmanager.url=dns+http://tocsin-alertmanager:9093

@@ -1,7 +1,7 @@
 # The source of all alerts about Tocsin. Run `npm run gen` after a change, and give each new alert a page in
 # docs/runbooks and a scenario in tools/deploy/mixin.test.ts.
 #
-# $alertmanagers, $receivers, $schedulers, $consoles and $services (all four) become matchers on `job`.
+# $alertmanagers, $receivers, $schedulers, $gateways and $services (all four) become matchers on `job`.
 # $notices becomes the names of the cluster checks that need no action.
 #
 # One fault should cause one alert. A cause therefore comes before its symptoms and has a shorter `for`, and the
@@ -45,7 +45,7 @@
     group by (namespace, job) (last_over_time(up{$services}[1d]))
     unless group by (namespace, job) (up{$services} == 1)
     unless group by (namespace, job) (last_over_time(up{$alertmanagers}[1d]))
-  summary: All schedulers, all receivers or all console services are down.
+  summary: All schedulers, all receivers or all gateways are down.
   description: No replica of {{ $labels.job }} answers. Alerts that depend on this service reach nobody.
 
 - alert: TocsinReplicaDown
@@ -80,14 +80,14 @@
   summary: The database does not accept data.
   description: '{{ $labels.job }} cannot write to the database. Alerting continues. The log says what is wrong.'
 
-- alert: TocsinConsoleBackendUnreachable
+- alert: TocsinGatewayBackendUnreachable
   severity: warning
   for: 15m
   expr: |
-    min by (namespace, job, backend) (tocsin_console_backend_up{$consoles}) == 0
+    min by (namespace, job, backend) (tocsin_gateway_backend_up{$gateways}) == 0
     unless on (namespace) ALERTS{$services, alertstate="firing",
       alertname=~"AlertmanagerClusterDown|AlertmanagerClusterCrashlooping|TocsinServiceDown|TocsinReplicaDown"}
-  summary: The console service cannot reach an alertmanager or a scheduler.
+  summary: The gateway cannot reach an alertmanager or a scheduler.
   description: The health checks of {{ $labels.backend }} fail. /api/v2/tocsin/backends shows the error.
 
 # ---- configuration

@@ -142,15 +142,15 @@ services:
         description: A queue that does not empty means that a scheduler cannot reach this alertmanager.
         queries:
           '{{alertmanager}}': max by (alertmanager) (prometheus_notifications_queue_length{$schedulers})
-    Database and console service:
+    Database and gateway:
       - title: Rows waiting to be stored
         description: This grows while the database or the disk is too slow.
         queries:
           '{{instance}}': sum by (instance) (tocsin_state_commit_queue_rows{$services})
       - title: Healthy backends
-        description: The lowest number that any console service sees.
+        description: The lowest number that any gateway sees.
         queries:
-          '{{kind}}': min by (kind) (sum by (instance, kind) (tocsin_console_backend_up{$consoles}))
+          '{{kind}}': min by (kind) (sum by (instance, kind) (tocsin_gateway_backend_up{$gateways}))
     Processes:
       - title: Replicas by version
         description: More than one version of a service means that an upgrade is not finished.

@@ -171,7 +171,7 @@ function whyUnasked({ replicas, unanswered }: Scene, name: string, isForOneTenan
     return 'None of its replicas gave a report.';
   return isForOneTenant
     ? 'Only the cell of the tenant answers. Run the command without --tenant.'
-    : 'None of its replicas was asked. Add one with another --url, or use the console service as --url.';
+    : 'None of its replicas was asked. Add one with another --url, or use the gateway as --url.';
 }
 
 function memberGaps({ replicas }: Scene): readonly Gap[] {
@@ -220,12 +220,12 @@ function schedulerGaps({ replicas, schedulers, unanswered }: Scene, areExpected:
       areExpected && !isAsked && senders.length === 0,
       'schedulers',
       'and their rules',
-      'No scheduler was asked. Add --scheduler.url, or use the console service as --url. If you run none, add --no-schedulers.',
+      'No scheduler was asked. Add --scheduler.url, or use the gateway as --url. If you run none, add --no-schedulers.',
     ),
     ...senders.map((name): Gap => [
       'scheduler',
       name,
-      'Alertmanagers do not know its address. Add --scheduler.url, or use the console service as --url.',
+      'Alertmanagers do not know its address. Add --scheduler.url, or use the gateway as --url.',
     ]),
     ...schedulers.flatMap(({ alertmanagers, isLimited, isReady, name, omittedTenants, tenants = [] }) => [
       ...gapIf(!isReady, 'rules of', name, STARTING),

@@ -41,7 +41,7 @@ export interface Servers {
 }
 
 interface DiagnoseDeps {
-  /** Called before each round, because the replicas behind a console service may change. */
+  /** Called before each round, because the replicas behind a gateway may change. */
   servers(): Promise<Servers>;
   readonly examine: Examine;
   wait(ms: number): Promise<void>;

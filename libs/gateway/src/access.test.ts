@@ -4,12 +4,12 @@ import { annWith, grantOf } from '@tocsin/kernel/testing';
 import { expect, it } from 'vitest';
 import { textOf } from './answers.ts';
 import { ownRoutes } from './own-routes.ts';
-import { TestConsole } from './testing/test-console.ts';
+import { TestGateway } from './testing/test-gateway.ts';
 
 const nobody: Identity = { ...unnamed('anonymous'), grants: [], canSignIn: true };
 
 it('refuses its own routes without a login and to senders, and offers them to limited viewers', async () => {
-  const front = new TestConsole(turn);
+  const front = new TestGateway(turn);
   await front.start(['http://a:1'], ['http://s:1']);
   for (const { path, right, scope } of ownRoutes) {
     const askAs = (identity: Identity): Promise<unknown> => front.request('GET', path, { identity });
@@ -21,7 +21,7 @@ it('refuses its own routes without a login and to senders, and offers them to li
 });
 
 it('lets no page of another site read its own routes, although the backends allow that on some of theirs', async () => {
-  const front = new TestConsole(turn);
+  const front = new TestGateway(turn);
   for (const name of ['a', 's'])
     front.server(name).answer = ({ headers }) => ({
       status: 400,
@@ -40,7 +40,7 @@ it('lets no page of another site read its own routes, although the backends allo
 });
 
 it('refuses alerts itself if the caller may not send them, and allows bodies by role', async () => {
-  const front = new TestConsole(turn);
+  const front = new TestGateway(turn);
   await front.start(['http://a:1']);
   const viewer = annWith(grantOf('viewer'));
   expect((await front.request('POST', '/api/v2/alerts', { identity: viewer })).status).toBe(403);
@@ -56,7 +56,7 @@ it('refuses alerts itself if the caller may not send them, and allows bodies by 
 });
 
 it('offers the sign-in while all alertmanagers are unreachable', async () => {
-  const front = new TestConsole(turn);
+  const front = new TestGateway(turn);
   front.server('a').state = 'down';
   await front.start(['http://a:1']);
   expect(textOf(await front.request('GET', '/', { identity: nobody }))).toContain('"canSignIn":true');

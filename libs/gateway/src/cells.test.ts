@@ -3,17 +3,17 @@ import { REPORT } from '@tocsin/kernel';
 import { encodeUtf8 } from '@tocsin/wire';
 import { beforeEach, expect, it } from 'vitest';
 import { json, textOf } from './answers.ts';
-import { TestConsole, type TestServer } from './testing/test-console.ts';
+import { TestGateway, type TestServer } from './testing/test-gateway.ts';
 
 /** The first letter of an alertmanager's name is its cell. */
 const NAMES = ['a1', 'a2', 'b1', 'b2'];
-let front: TestConsole;
+let front: TestGateway;
 /** The revision that each cell has, and the cell of the tenant shop in it. */
 let tables: Record<string, readonly [revision: number, shop: string]>;
 let isTableRefused: boolean;
 
 beforeEach(() => {
-  front = new TestConsole(turn);
+  front = new TestGateway(turn);
   [tables, isTableRefused] = [{ a: [5, 'b'], b: [5, 'b'] }, false];
   for (const name of NAMES) {
     const [server, cell] = [front.server(name), name.charAt(0)];

@@ -13,7 +13,7 @@ import { failure, json, textOf } from './answers.ts';
 import type { Cluster } from './backends/cluster.ts';
 import { readOf } from './backends/forwarded-request.ts';
 import { ownRoutes } from './own-routes.ts';
-import type { ConsoleParts } from './parts.ts';
+import type { GatewayParts } from './parts.ts';
 import type { ClusterProxy } from './proxy/cluster-proxy.ts';
 
 const NOT_PAGES = /^\/(?:api|mimir|alertmanager|prometheus|auth|-)\//;
@@ -33,7 +33,7 @@ function signInOffer(request: HttpRequest, { alertmanager }: Cluster): HttpRespo
 export function clusterHttp(
   proxy: ClusterProxy,
   clusters: readonly Cluster[],
-  parts: ConsoleParts,
+  parts: GatewayParts,
 ): HttpHandler {
   const api = async (request: HttpRequest): Promise<HttpResponse> => {
     const match = router.find(request);

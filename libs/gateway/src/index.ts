@@ -1,1 +1,1 @@
-export { startConsoleService } from './console-service.ts';
+export { startGateway } from './gateway.ts';

@@ -1,4 +1,4 @@
-/** The routes that the console service answers itself, and their OpenAPI document. */
+/** The routes that the gateway answers itself, and their OpenAPI document. */
 import {
   documentOf,
   fullPathOf,
@@ -17,7 +17,7 @@ import type { HttpHandler, HttpRequest, Route } from '@tocsin/kernel';
 import { json } from './answers.ts';
 import { backendList, type Cluster } from './backends/cluster.ts';
 import { readBackend } from './backends/read-backend.ts';
-import type { ConsoleParts } from './parts.ts';
+import type { GatewayParts } from './parts.ts';
 import type { ClusterProxy } from './proxy/cluster-proxy.ts';
 import { askSchedulers } from './rules/ask-schedulers.ts';
 import { mergedList, mergedRule } from './rules/merged-rules.ts';
@@ -27,7 +27,7 @@ export interface Call {
   readonly request: HttpRequest;
   readonly proxy: ClusterProxy;
   readonly clusters: readonly Cluster[];
-  readonly parts: ConsoleParts;
+  readonly parts: GatewayParts;
 }
 
 interface OwnRoute extends Route {
@@ -60,10 +60,10 @@ export const ownRoutes: readonly OwnRoute[] = [
   ),
   handle(getBackendAnswer, readBackend),
   handle(
-    { id: 'getOpenApi', method: 'GET', path: 'console/openapi.json', right: 'any', summary: 'This document' },
+    { id: 'getOpenApi', method: 'GET', path: 'gateway/openapi.json', right: 'any', summary: 'This document' },
     ({ parts: { version } }) =>
       json({
-        info: { title: 'Tocsin console service', version },
+        info: { title: 'Tocsin gateway', version },
         ...documentOf(ownRoutes.map(({ endpoint }) => endpoint)),
       }),
   ),

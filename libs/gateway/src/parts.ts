@@ -1,8 +1,8 @@
 import type { ConsoleFiles } from '@tocsin/http-handlers';
 import type { Forward, HttpRequest, Random, Seams, Tracer } from '@tocsin/kernel';
 
-/** What the console service needs from its process. */
-export interface ConsoleParts extends Seams {
+/** What the gateway needs from its process. */
+export interface GatewayParts extends Seams {
   /** The values of `--alertmanager.url`. */
   readonly alertmanagerUrls: readonly string[];
   /** The values of `--scheduler.url`. */

@@ -26,7 +26,7 @@ const read = async (url: string, tenant: string): Promise<string> =>
 
 describe.skipIf(!hasPostgres())('cells', () => {
   cellTests({ outageMs: 30_000, cutOffMs: 30_000 });
-  it.concurrent('has schedulers and the console service follow a tenant that moves', followMove);
+  it.concurrent('has schedulers and the gateway follow a tenant that moves', followMove);
 });
 
 async function followMove(context: TestContext): Promise<void> {
@@ -90,7 +90,7 @@ async function followMove(context: TestContext): Promise<void> {
       .match(/action=tenant\.move/g),
   ).toHaveLength(1);
   await untilSchedulerSends(to);
-  await eventually('the console service passes alerts on', () =>
+  await eventually('the gateway passes alerts on', () =>
     callAs('shop', url, 'alerts', [firing('After')]).then(() => true),
   );
   await untilFiring(sink, ['After']);

@@ -1,5 +1,5 @@
 /**
- * Goal: the tools that people already use change rules and routing at the one address of the console service, every
+ * Goal: the tools that people already use change rules and routing at the one address of the gateway, every
  * replica has a change when the tool is done, and all of it keeps working without the database.
  * Method: the real Grafana provider runs `examples/terraform`. For mimirtool, cortextool, Alloy and Grafana, the test
  * sends the requests that tests/conformance/spec/clients.md describes.
@@ -72,7 +72,7 @@ async function startTocsin(context: TestContext) {
   };
   const { replicas, schedulers } = await startReplicas();
   const url = `http://${HOST}:${await freePort()}`;
-  await stage.app('console', 'console', [
+  await stage.app('gateway', 'gateway', [
     ...shared,
     `--web.listen-address=${new URL(url).host}`,
     ...replicas.map((each) => `--alertmanager.url=${each.url}`),

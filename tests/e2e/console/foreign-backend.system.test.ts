@@ -1,4 +1,4 @@
-/** A real Prometheus Alertmanager among the backends of the console service. A relay records every byte that it gets. */
+/** A real Prometheus Alertmanager among the backends of the gateway. A relay records every byte that it gets. */
 import { randomBytes } from 'node:crypto';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { expect, it } from 'vitest';

@@ -46,13 +46,13 @@ async function install(
   context: TestContext,
   flags: (
     port: number,
-  ) => Readonly<Partial<Record<'alertmanager' | 'scheduler' | 'console', readonly string[]>>>,
+  ) => Readonly<Partial<Record<'alertmanager' | 'scheduler' | 'gateway', readonly string[]>>>,
   env: Readonly<Partial<Record<'alertmanager' | 'scheduler', NodeJS.ProcessEnv>>> = {},
 ): Promise<NotifyRequest> {
   const stage = await foreignStage(context);
   const [port, inner, grpc] = [await freePort(), await freePort(), `${HOST}:${await freePort()}`];
   const given = flags(port);
-  const web = `${HOST}:${given.console === undefined ? port : inner}`;
+  const web = `${HOST}:${given.gateway === undefined ? port : inner}`;
   let notification: NotifyRequest | undefined;
   const receiver = await serveGrpc({
     address: `${HOST}:0`,
@@ -98,12 +98,12 @@ async function install(
       env.alertmanager,
     ),
   ]);
-  if (given.console !== undefined) {
+  if (given.gateway !== undefined) {
     const backends = [`--alertmanager.url=http://${web}`, `--scheduler.url=${scheduler.url}`];
-    await stage.app('console', 'console', [
+    await stage.app('gateway', 'gateway', [
       `--web.listen-address=${HOST}:${port}`,
       ...backends,
-      ...given.console,
+      ...given.gateway,
     ]);
   }
   return until('the rule notifies', () => notification);
@@ -197,12 +197,12 @@ describe.skipIf(!has('chromium'))('every link in a default message leads to the 
     expect(headers.get('location')).toBe(`${GRAFANA}/d/shop/name?var-a=b`);
   });
 
-  it.concurrent('through the console service, if only the scheduler has root_url', async (context) => {
+  it.concurrent('through the gateway, if only the scheduler has root_url', async (context) => {
     const notification = await install(
       context,
       (port) => {
         const url = `--web.external-url=http://alerts.test:${port}/tocsin/`;
-        return { alertmanager: [url, '--web.route-prefix=/'], scheduler: [url], console: [url] };
+        return { alertmanager: [url, '--web.route-prefix=/'], scheduler: [url], gateway: [url] };
       },
       { scheduler: ROOT_URL },
     );

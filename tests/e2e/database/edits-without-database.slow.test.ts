@@ -108,12 +108,12 @@ it('refuses edits in a cluster of alertmanagers, also on the one that the others
   }
 });
 
-it('refuses edits of rules if the console service or --cluster.peer names another scheduler', async (context) => {
+it('refuses edits of rules if the gateway or --cluster.peer names another scheduler', async (context) => {
   const stage = stageOfTest(context);
   const starts = await planSchedulers(stage, 2, [], '--web.enable-rule-api');
   const urls = (await Promise.all(starts.map((start) => start()))).map(({ url }) => url);
   const front = await startConsoleOf(stage, [], urls, [`--alertmanager.url=${NOWHERE}`]);
-  const answer = await until('the console service reaches a scheduler', async () => {
+  const answer = await until('the gateway reaches a scheduler', async () => {
     const text = await addRule(front.url, 'Down', 'broken', 'shop');
     return text.startsWith('503') ? undefined : text;
   });

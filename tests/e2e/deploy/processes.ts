@@ -41,7 +41,7 @@ const kinds: Readonly<Record<string, Kind>> = {
     listens: { 'web.listen-address': 9096, 'grpc.listen-address': 9097, 'cluster.listen-address': 9194 },
     health: 9096,
   },
-  console: { ports: [3000], listens: { 'web.listen-address': 3000 }, health: 3000 },
+  gateway: { ports: [3000], listens: { 'web.listen-address': 3000 }, health: 3000 },
   receivers: {
     ports: [9098, 9099],
     listens: { 'grpc.listen-address': 9098, 'web.listen-address': 9099 },
@@ -94,12 +94,12 @@ export async function verifySetUp(
   for (const instance of inOrder) running.set(instance, await start(stage, instance, network));
   for (const instance of instances) await untilHealthy(stage, instance);
   const victim = running.get(instances.find(({ kind }) => kind === 'alertmanager') as Instance);
-  const consoleUrl = `http://${network.addresses('console', 3000)[0]}`;
+  const consoleUrl = `http://${network.addresses('gateway', 3000)[0]}`;
   // The cluster is complete until the script kills a replica, so `tocsin doctor` must find nothing at that moment.
   const doctor = `'${process.execPath}' '${stage.script('cli')}' doctor --wait=1m --url=${consoleUrl} >&2`;
   return stage.call('env', [
     `SINK=http://${network.addresses('sink', 9080)[0]}`,
-    `CONSOLE=${consoleUrl}`,
+    `GATEWAY=${consoleUrl}`,
     `PROMETHEUS=http://${network.addresses('prometheus', 9090)[0]}`,
     `KILL_ONE=${doctor} && kill -9 ${victim?.pid}`,
     'sh',
@@ -243,7 +243,7 @@ function start(stage: Stage, instance: Instance, network: Network): Promise<Runn
     ]),
   );
   const app =
-    program === 'tocsin' ? 'cli' : (program as 'alertmanager' | 'scheduler' | 'receivers' | 'console');
+    program === 'tocsin' ? 'cli' : (program as 'alertmanager' | 'scheduler' | 'receivers' | 'gateway');
   return stage.app(name, app, args, { ...env, TOCSIN_STORAGE_PATH: dir });
 }
 

@@ -103,7 +103,7 @@ async function expectRepaired(stage: Stage, replicas: readonly Replica[], sink: 
 }
 
 it.skipIf(!hasPostgres())(
-  'finds faults of receivers, destinations, schedulers and the database through the console service',
+  'finds faults of receivers, destinations, schedulers and the database through the gateway',
   async (context) => {
     const stage = stageOfTest(context);
     const [sink, database, receivers, source] = await Promise.all([
@@ -133,7 +133,7 @@ it.skipIf(!hasPostgres())(
     ];
     let scheduler = await startScheduler(stage, wrong);
     const front = `${HOST}:${await freePort()}`;
-    await stage.app('console', 'console', [
+    await stage.app('gateway', 'gateway', [
       `--web.listen-address=${front}`,
       `--scheduler.url=${scheduler.url}`,
       ...replicas.map(({ url }) => `--alertmanager.url=${url}`),

@@ -167,12 +167,12 @@ describe.skipIf(!has('prometheus') || !hasPostgres())('the mixin', () => {
       alertmanagers: plans.map(({ grpc }) => `${HOST}:${grpc}`),
       databaseUrl: database.url,
     });
-    const consolePort = await freePort();
+    const gatewayPort = await freePort();
     const monitor = await Monitor.start(stage, {
       'tocsin-alertmanager': plans.map(({ web }) => `${HOST}:${web}`),
       'tocsin-receivers': [receivers.http],
       'tocsin-scheduler': [`${HOST}:${plan.http}`],
-      'tocsin-console': [`${HOST}:${consolePort}`],
+      'tocsin-gateway': [`${HOST}:${gatewayPort}`],
     });
     const config = stage.file('alertmanager.yml', webhookConfig(sink.url));
     mkdirSync(`${stage.dir}/tenants`);
@@ -187,8 +187,8 @@ describe.skipIf(!has('prometheus') || !hasPostgres())('the mixin', () => {
     writeFileSync(dataSources, JSON.stringify({ datasources: [source] }));
     const [scheduler] = await Promise.all([
       startScheduler(stage, { ...plan, args: [...plan.args, `--provisioning.path=${grafanaRule(stage)}`] }),
-      stage.app('console', 'console', [
-        `--web.listen-address=${HOST}:${consolePort}`,
+      stage.app('gateway', 'gateway', [
+        `--web.listen-address=${HOST}:${gatewayPort}`,
         `--scheduler.url=http://${HOST}:${plan.http}`,
         ...replicas.map(({ url }) => `--alertmanager.url=${url}`),
       ]),

@@ -168,7 +168,7 @@ it.concurrent(
     const address = `${HOST}:${await freePort()}`;
     // Only the second replica gets the alert, so the first one, which sends, has it from the alert exchange.
     const backend = `--alertmanager.url=${replicaAt(replicas, 1).url}`;
-    const proxy = await stage.app('console', 'console', [`--web.listen-address=${address}`, backend], env);
+    const proxy = await stage.app('gateway', 'gateway', [`--web.listen-address=${address}`, backend], env);
 
     gauge.set(1);
     const fired = await untilDelivered(world, 0);

@@ -6,7 +6,7 @@ import { until, type Stage } from '../support/processes.ts';
 import { copyOfMachine, pack, rootDir, run, step } from './isolation.ts';
 import { withSystemd } from './systemd.ts';
 
-export const PROGRAMS: readonly string[] = ['alertmanager', 'receivers', 'scheduler', 'console'];
+export const PROGRAMS: readonly string[] = ['alertmanager', 'receivers', 'scheduler', 'gateway'];
 const UNITS = PROGRAMS.map((program) => `tocsin@${program}.service`).join(' ');
 const UNIT = join(rootDir, 'deploy/linux/systemd/tocsin@.service');
 /** systemd takes dynamic users from this number on. */
@@ -66,7 +66,7 @@ async function checkLifeCycle(stage: Stage, root: string, shell: (script: string
     }
     shell(`systemctl reload ${UNITS}`);
     equal(pid(), before);
-    shell('systemctl stop tocsin@console tocsin@scheduler');
+    shell('systemctl stop tocsin@gateway tocsin@scheduler');
   });
   await step('Prometheus accepts the alerts in the package', () => {
     shell('promtool check rules /usr/lib/tocsin/mixin/alerts.gen.yaml');

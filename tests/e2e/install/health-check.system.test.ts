@@ -14,13 +14,13 @@ it('the health check of the image works with a login, TLS, a path prefix and cli
   makeCertificate(stage.dir, 'localhost');
   const config = stage.file('am.yml', 'route: {receiver: a}\nreceivers: [{name: a}]\n');
   const start = async (
-    app: 'alertmanager' | 'console',
+    app: 'alertmanager' | 'gateway',
     webConfig: string,
     ...flags: readonly string[]
   ): Promise<number> => {
     const port = await freePort();
     const own =
-      app === 'console'
+      app === 'gateway'
         ? []
         : [`--config.file=${config}`, `--storage.path=${stage.dir}/${port}`, '--cluster.listen-address='];
     const web = [
@@ -39,7 +39,7 @@ it('the health check of the image works with a login, TLS, a path prefix and cli
     ]);
   const nobody = await freePort();
   const [notReady, ...ready] = await Promise.all([
-    start('console', TLS, `--alertmanager.url=http://${HOST}:${nobody}`),
+    start('gateway', TLS, `--alertmanager.url=http://${HOST}:${nobody}`),
     start('alertmanager', USERS),
     start('alertmanager', TLS + USERS, '--web.external-url=https://alerts.test/am/'),
     start('alertmanager', TLS + CLIENTS),

@@ -8,7 +8,7 @@ import { blocksOf } from './page.ts';
 
 /** What can come before the name of a program. Elsewhere, the same words name releases, services and users. */
 const BEFORE = String.raw`^|[|;&(] *|\b(?:sudo|npx|until|if|do|then|watch|[A-Z_]+=\S+) +| -- +|\b(?:exec|run)(?: +-\S+)* +\S+ +`;
-const PROGRAM = String.raw`tocsin|(?:tocsin-)?(?:alertmanager|scheduler|receivers|console)`;
+const PROGRAM = String.raw`tocsin|(?:tocsin-)?(?:alertmanager|scheduler|receivers|gateway)`;
 const CALL = new RegExp(String.raw`(?:${BEFORE})(${PROGRAM})(?= |$)([^|;&)<>]*)`, 'g');
 
 const stage = new Stage();

@@ -81,14 +81,14 @@ it.skipIf(!has('alertmanager') || !has('prometheus'))(
     await follow('Export');
     expect(await follow('Check')).not.toContain('environment variables');
 
-    const [alertmanager, consoleService] = blocksUnder(PAGE, 'Start the alertmanager and the console')
+    const [alertmanager, gateway] = blocksUnder(PAGE, 'Start the alertmanager and the console')
       .join('')
       .split('\n');
     await terminal.start(
       'alertmanager',
       `${alertmanager} --web.listen-address=${web} --cluster.listen-address=`,
     );
-    await terminal.start('console', `${consoleService} --web.listen-address=${front}`);
+    await terminal.start('gateway', `${gateway} --web.listen-address=${front}`);
     await until(
       'the console is ready',
       async () => (await fetch(`http://${front}/api/v2/status`)).ok || undefined,

@@ -63,7 +63,7 @@ export class Terminal {
     this.#bin = join(stage.dir, 'bin');
     mkdirSync(this.#bin, { recursive: true });
     this.define('tocsin', `exec '${process.execPath}' '${stage.script('cli')}' "$@"`);
-    for (const app of ['alertmanager', 'scheduler', 'console'])
+    for (const app of ['alertmanager', 'scheduler', 'gateway'])
       this.define(`tocsin-${app}`, `exec '${process.execPath}' '${stage.script(app)}' "$@"`);
   }
 

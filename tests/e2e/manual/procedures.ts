@@ -49,7 +49,7 @@ export const procedures: Readonly<Record<string, (stage: Stage) => Promise<void>
         'Use the certificates',
       ])
         await operator.follow('rotate.md', heading);
-      await operator.first.run('sudo systemctl start tocsin@console');
+      await operator.first.run('sudo systemctl start tocsin@gateway');
       await operator.start();
     });
     await step('the authority and all certificates are replaced', () => replaceAuthority(operator));
@@ -172,10 +172,10 @@ async function replaceAuthority(operator: Operator): Promise<void> {
     gossip: 9094,
     alertmanager: 9095,
     receivers: 9098,
-    console: 3000,
+    gateway: 3000,
   }))
     await until(`${service} shows a new certificate`, () => first.run(`${client} ${first.ip}:${port}`));
-  await first.run('sudo systemctl stop tocsin@console');
+  await first.run('sudo systemctl stop tocsin@gateway');
   await operator.untilNotified();
 }
 

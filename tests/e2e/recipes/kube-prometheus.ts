@@ -53,7 +53,7 @@ export async function checkKubePrometheus(stage: Stage): Promise<void> {
       pods('alertmanager').map((pod) => [`${pod.name}.alertmanager-operated`, [pod.address]]),
     ),
     'tocsin-scheduler': addresses('scheduler'),
-    tocsin: addresses('console'),
+    tocsin: addresses('gateway'),
   });
   const addPods = (...names: readonly string[]): readonly Machine[] =>
     names.map((name) => platform.addMachine(name, dns));
@@ -96,7 +96,7 @@ export async function checkKubePrometheus(stage: Stage): Promise<void> {
   });
 
   const terminal = new Terminal(stage);
-  const [scheduler, otherScheduler, front] = addPods('scheduler-0', 'scheduler-1', 'console') as [
+  const [scheduler, otherScheduler, front] = addPods('scheduler-0', 'scheduler-1', 'gateway') as [
     Machine,
     Machine,
     Machine,

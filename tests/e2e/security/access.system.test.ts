@@ -1,7 +1,7 @@
 /**
- * Goal: people sign in at the console service and see and change only what their role allows, also after the replica
+ * Goal: people sign in at the gateway and see and change only what their role allows, also after the replica
  * that served them was killed. Programs use tokens, and an admin finds all of it in the audit trail.
- * Method: Chromium, a real OpenID provider, the console service, a scheduler and two alertmanagers with one security file.
+ * Method: Chromium, a real OpenID provider, the gateway, a scheduler and two alertmanagers with one security file.
  */
 import { mkdirSync } from 'node:fs';
 import { captureLogger } from '@tocsin/kernel/testing';
@@ -77,7 +77,7 @@ async function startCompany(stage: Stage): Promise<Company> {
     `--storage.path=${stage.dir}/scheduler`,
     `--datasource.file=${stage.file('sources.yml', 'datasources: [{name: a, type: testdata}]')}`,
   ]);
-  await stage.app('console', 'console', [
+  await stage.app('gateway', 'gateway', [
     `--scheduler.url=http://${scheduler}`,
     ...shared,
     `--web.listen-address=${address}`,

@@ -83,7 +83,7 @@ receivers: [{name: sink, webhook_configs: [{url: '${sinkUrl}/hook'}]}]
 `;
 
 interface Installation {
-  readonly web: Readonly<Record<'alertmanager' | 'console' | 'scheduler' | 'receivers', number>>;
+  readonly web: Readonly<Record<'alertmanager' | 'gateway' | 'scheduler' | 'receivers', number>>;
   readonly grpc: readonly number[];
   readonly gossip: number;
   readonly processes: readonly Running[];
@@ -109,7 +109,7 @@ async function startInstallation(stage: Stage, sinkUrl: string): Promise<Install
   const security = `--security.file=${stage.file('security.yml', JSON.stringify({ tokens }))}`;
   const web = {
     alertmanager: await freePort(),
-    console: await freePort(),
+    gateway: await freePort(),
     scheduler: await freePort(),
     receivers: await freePort(),
   };
@@ -140,9 +140,9 @@ async function startInstallation(stage: Stage, sinkUrl: string): Promise<Install
     ),
   ]);
   const proxy = await start(
-    'console',
+    'gateway',
     security,
-    `--web.listen-address=${HOST}:${web.console}`,
+    `--web.listen-address=${HOST}:${web.gateway}`,
     `--alertmanager.url=http://${HOST}:${web.alertmanager}`,
     `--scheduler.url=http://${HOST}:${web.scheduler}`,
   );
@@ -181,7 +181,7 @@ async function attackAsEditor(stage: Stage, { web }: Installation, sinkUrl: stri
 
 async function attackAsViewer(stage: Stage, { web }: Installation): Promise<void> {
   const almostAll = Buffer.alloc(64 * MIB - 1, ' ');
-  for (const port of [web.alertmanager, web.console]) {
+  for (const port of [web.alertmanager, web.gateway]) {
     await hold(stage, port, 4, headOf('viewer', 'POST /api/v2/alerts', 64 * MIB), almostAll);
     await hold(
       stage,
@@ -201,7 +201,7 @@ async function attackAsStranger(stage: Stage, { gossip, grpc, web }: Installatio
     await ask(web.alertmanager, 'stranger', `GET /api/v1/silence/${'x'.repeat(60_000 + count)}`);
   // Each of these alone is more than a process may open.
   for (const port of grpc) await hold(stage, port, DESCRIPTORS, 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
-  for (const port of [web.alertmanager, web.console, gossip]) await hold(stage, port, DESCRIPTORS);
+  for (const port of [web.alertmanager, web.gateway, gossip]) await hold(stage, port, DESCRIPTORS);
 }
 
 it('notifies and answers while a stranger, a viewer and an editor do their worst', async (context) => {
@@ -216,7 +216,7 @@ it('notifies and answers while a stranger, a viewer and an editor do their worst
 
   const statusOf = (answer: Promise<RawAnswer>): Promise<number | string> =>
     answer.then(({ status }) => status, String);
-  for (const name of ['alertmanager', 'console'] as const) {
+  for (const name of ['alertmanager', 'gateway'] as const) {
     // Like most batches of Prometheus, this one does not arrive in one piece.
     const alerts = [{ ...firing(name), annotations: { description: 'x'.repeat(200_000) } }];
     expect.soft(await statusOf(ask(web[name], 'prometheus', 'POST /api/v2/alerts', alerts)), name).toBe(200);
@@ -228,6 +228,6 @@ it('notifies and answers while a stranger, a viewer and an editor do their worst
     const { body, status } = await ask(port, 'prometheus', 'GET /metrics');
     expect.soft([status, body.length < MIB], name).toEqual([200, true]);
   }
-  await untilFiring(sink, ['alertmanager', 'console', 'Costly']);
+  await untilFiring(sink, ['alertmanager', 'gateway', 'Costly']);
   expect(processes.filter((each) => !each.isRunning()).map(({ name }) => name)).toEqual([]);
 }, 180_000);

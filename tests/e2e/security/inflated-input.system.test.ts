@@ -65,7 +65,7 @@ async function send(url: string, route: string, { body, query = '' }: Partial<Sa
   return { status: answer.status, text: (await answer.text()).slice(0, 200) };
 }
 
-/** Returns a line for each wrong answer. The console service gets what must be refused, because it waits after a write. */
+/** Returns a line for each wrong answer. The gateway gets what must be refused, because it waits after a write. */
 async function faultsOf(url: string, frontUrl: string, sample: Sample): Promise<readonly string[]> {
   const { aliases = [], body, long, route } = sample;
   const faults: string[] = [];
@@ -142,7 +142,7 @@ it.skipIf(!hasPostgres())(
     const routes = [
       ...(await routesOfAlertmanager()),
       ...(await routesInDocument(`${before.scheduler.url}/api/v1/openapi.json`)),
-      ...(await routesInDocument(`${front.url}/api/v2/tocsin/console/openapi.json`)),
+      ...(await routesInDocument(`${front.url}/api/v2/tocsin/gateway/openapi.json`)),
     ].filter((route) => isWriting(route) && !WITHOUT_SAMPLE.some((each) => each.test(route)));
     expect.soft([...new Set(routes)].sort(), 'add a sample to writing-samples.ts').toEqual(sampled.sort());
 

@@ -98,10 +98,10 @@ it('ends a session on all services with the same database, and keeps the others 
   expect(await second.ask(ended)).toMatch(/^401/);
 });
 
-it('ends a session on all backends and other console services without a database', async () => {
+it('ends a session on all backends and other gateways without a database', async () => {
   const files = { secret: newSecret() };
   const backend = await start(files);
-  const consoleService = async (): Promise<SecuredServer> => {
+  const gateway = async (): Promise<SecuredServer> => {
     const server: SecuredServer = await start(files, provider, '', {
       async askBackends(request, onAnswer) {
         const signed = server.access.sign(request, { ...request, processIds: [backend.access.processId] });
@@ -115,7 +115,7 @@ it('ends a session on all backends and other console services without a database
     });
     return server;
   };
-  const [first, second] = [await consoleService(), await consoleService()];
+  const [first, second] = [await gateway(), await gateway()];
   const session = await sessionOf(first);
   await signOut(first, session);
   for (const server of [backend, second]) await expect.poll(() => server.ask(session), SOON).toMatch(/^401/);

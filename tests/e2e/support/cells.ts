@@ -1,4 +1,4 @@
-/** Starts cells of alertmanagers that share a database, and a console service in front of them. */
+/** Starts cells of alertmanagers that share a database, and a gateway in front of them. */
 import { mkdirSync } from 'node:fs';
 import type { CellList } from '@tocsin/api';
 import type { DebianPostgres } from '@tocsin/storage/testing';
@@ -133,7 +133,7 @@ export async function startConsoleOf(
   more: readonly string[] = [],
 ): Promise<{ readonly url: string; readonly process: Running }> {
   const address = `${HOST}:${await freePort()}`;
-  const process = await stage.app('console', 'console', [
+  const process = await stage.app('gateway', 'gateway', [
     `--web.listen-address=${address}`,
     ...alertmanagers.map(({ url }) => `--alertmanager.url=${url}`),
     ...schedulerUrls.map((url) => `--scheduler.url=${url}`),

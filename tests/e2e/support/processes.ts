@@ -211,7 +211,7 @@ export class Stage {
   /** Starts one of our apps. */
   app(
     name: string,
-    app: 'alertmanager' | 'scheduler' | 'receivers' | 'console' | 'cli',
+    app: 'alertmanager' | 'scheduler' | 'receivers' | 'gateway' | 'cli',
     args: readonly string[],
     env: NodeJS.ProcessEnv = {},
   ): Promise<Running> {

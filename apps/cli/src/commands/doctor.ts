@@ -21,7 +21,7 @@ export const doctor: Command = {
   summary: 'finds problems of a cluster, says what to do, and lists what it has checked',
   details: [
     'Checks alertmanagers, their cluster ports, Redis or NATS, the database, receivers, notifications and schedulers. It sends no notification.',
-    'The best --url is that of the console service, which knows all alertmanagers and schedulers. Prometheus Alertmanagers work, too.',
+    'The best --url is that of the gateway, which knows all alertmanagers and schedulers. Prometheus Alertmanagers work, too.',
     'With --cluster.peer only, it checks ports but queries no alertmanager. Run it on a machine of the cluster, because firewalls may block others.',
     'The exit code is 1 if there are errors or warnings. With --strict, it is also 1 if something could not be checked.',
   ],
@@ -30,7 +30,7 @@ export const doctor: Command = {
     'scheduler.url': {
       isList: true,
       default: '',
-      doc: 'URL of a scheduler; not needed with the console service',
+      doc: 'URL of a scheduler; not needed with the gateway',
     },
     schedulers: {
       type: 'boolean',

@@ -15,7 +15,7 @@ export const problems: Command = {
   words: '[ALERTNAME] [MATCHER...]',
   summary: 'shows what is broken, what to look at first, and who was notified',
   details: [
-    'It says "All quiet" only with evidence, such as a recent heartbeat. With the URL of the console service, it also asks the schedulers. -o json prints the answer of the API.',
+    'It says "All quiet" only with evidence, such as a recent heartbeat. With the URL of the gateway, it also asks the schedulers. -o json prints the answer of the API.',
   ],
   flags: {
     receiver: { short: 'r', doc: 'only alerts whose receiver matches this regular expression' },
@@ -67,11 +67,11 @@ function kept(error: unknown): Error {
 
 function explainMissing(error: unknown): never {
   if (!isNotFound(error)) throw error;
-  const advice = 'For a Prometheus Alertmanager, use tocsin alert query, or the URL of a console service.';
+  const advice = 'For a Prometheus Alertmanager, use tocsin alert query, or the URL of a gateway.';
   throw new CommandFailure(`${error.message}. ${advice}`, { cause: error });
 }
 
-/** Only the console service has backends. */
+/** Only the gateway has backends. */
 async function ruleSigns(client: AlertmanagerClient): Promise<words.Signs['rules']> {
   const list = await call(client, getBackends, {}).catch(ifNotFound);
   return list?.backends.some(({ kind }) => kind === 'scheduler')

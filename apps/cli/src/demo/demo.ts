@@ -271,7 +271,7 @@ class Demo implements Controls {
         text: `${name === CHAT ? 'receiver' : 'database'} ${name} ${shop.isBroken(name) ? 'is BROKEN' : 'works'}`,
         isGood: !shop.isBroken(name),
       })),
-      cluster: (['scheduler', 'alertmanager', 'receivers', 'console'] as const).map((app) => {
+      cluster: (['scheduler', 'alertmanager', 'receivers', 'gateway'] as const).map((app) => {
         const running = this.processes.running(app).length;
         const planned = processes.filter((each) => each.app === app).length;
         return { text: `${app} ${running} of ${planned}`, isGood: running === planned };

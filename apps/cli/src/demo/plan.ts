@@ -28,7 +28,7 @@ export interface PlannedPort {
   readonly isUdpToo: boolean;
 }
 
-export type App = 'receivers' | 'alertmanager' | 'scheduler' | 'console';
+export type App = 'receivers' | 'alertmanager' | 'scheduler' | 'gateway';
 
 export interface PlannedProcess {
   readonly name: string;
@@ -56,7 +56,7 @@ export const replicasMax = 9;
 const HOST = '127.0.0.1';
 export const DATABASE_URL_FILE = 'database-url';
 const RECEIVERS = 2;
-const CONSOLE_PORT = 3000;
+const GATEWAY_PORT = 3000;
 /** Between the ports of two replicas. */
 const STEP = 100;
 
@@ -75,7 +75,7 @@ export function demoPlan(options: DemoOptions): DemoPlan {
   const alertmanagers = numbers.map((index) => alertmanagerProcess(options, index, port));
   const schedulers = numbers.map((index) => schedulerProcess(options, index, port));
   const backends = [...alertmanagers, ...schedulers];
-  const processes = [...receivers, ...backends, consoleProcess(options, backends)];
+  const processes = [...receivers, ...backends, gatewayProcess(options, backends)];
   const sources = [
     `${source('shop', 'exposition', `${shopUrl}/metrics`)}    is_default: true\n`,
     ...(options.prometheusUrl === '' ? [] : [source('prometheus', 'prometheus', options.prometheusUrl)]),
@@ -97,21 +97,21 @@ const withSecret = ({ folder }: DemoOptions): string => `--cluster.secret-file=$
 /** All replicas share this folder, with or without a database. */
 const withEdits = ({ folder }: DemoOptions): string => `--storage.edits-path=${folder}/edits`;
 
-const consoleUrlOf = ({ portOffset }: DemoOptions): string => `http://${HOST}:${CONSOLE_PORT + portOffset}`;
+const consoleUrlOf = ({ portOffset }: DemoOptions): string => `http://${HOST}:${GATEWAY_PORT + portOffset}`;
 
-function consoleProcess(options: DemoOptions, backends: readonly PlannedProcess[]): PlannedProcess {
-  const port = CONSOLE_PORT + options.portOffset;
+function gatewayProcess(options: DemoOptions, backends: readonly PlannedProcess[]): PlannedProcess {
+  const port = GATEWAY_PORT + options.portOffset;
   return {
-    name: 'console',
-    app: 'console',
-    script: `${options.apps}/console/main.js`,
+    name: 'gateway',
+    app: 'gateway',
+    script: `${options.apps}/gateway/main.js`,
     args: [
       withSecret(options),
       `--web.listen-address=${HOST}:${port}`,
       ...backends.map(({ app, url }) => `--${app}.url=${url}`),
     ],
     env: {},
-    ports: [{ port, what: 'console', isUdpToo: false }],
+    ports: [{ port, what: 'gateway', isUdpToo: false }],
     url: consoleUrlOf(options),
   };
 }

@@ -7,7 +7,7 @@ import type { PlannedProcess, App } from './plan.ts';
 
 /** The apps stop in this order. Each has this much time, so that everything stops within 10 seconds. */
 const STOP_MS: readonly (readonly [App, number])[] = [
-  ['console', 1_000],
+  ['gateway', 1_000],
   ['scheduler', 2_500],
   ['alertmanager', 4_000],
   ['receivers', 1_500],

@@ -8,7 +8,7 @@ import type { CommandDeps } from '../command.ts';
 
 type Deps = Pick<CommandDeps, 'client' | 'wall'>;
 
-/** Reads a path of one server, directly or through a console service. */
+/** Reads a path of one server, directly or through a gateway. */
 type Read = (path: string, query?: string) => Promise<unknown>;
 
 interface Backend {
@@ -16,7 +16,7 @@ interface Backend {
   readonly address: string;
 }
 
-/** Each of `urls` is that of an alertmanager or of a console service, which stands for all of its backends. */
+/** Each of `urls` is that of an alertmanager or of a gateway, which stands for all of its backends. */
 export async function findServers(
   deps: Deps,
   urls: readonly string[],
@@ -52,7 +52,7 @@ export async function findServers(
     ...(await Promise.all(urls.map(behind))).flat(),
     ...schedulerUrls.map((url) => direct('scheduler', url)),
   ];
-  // Several console services have the same backends.
+  // Several gateways have the same backends.
   const distinct = [...new Map(all.map((each) => [each.address, each])).values()];
   const serversOf = <T>(kind: Backend['kind'], ask: (read: Read) => Promise<T>): readonly Server<T>[] =>
     distinct

@@ -1,4 +1,4 @@
-/** Reads the past of the cluster at `--url`, which may be an alertmanager or the console service. */
+/** Reads the past of the cluster at `--url`, which may be an alertmanager or the gateway. */
 import { latestSent, type Recording, type SentMessages } from '@tocsin/alertmanager-features';
 import { getNotifications, getRecording, NOTIFICATIONS_MAX } from '@tocsin/api';
 import { AppError, type WallMs } from '@tocsin/kernel';

@@ -26,7 +26,7 @@ This table says how the components differ. Workloads, services and network polic
   stopSeconds: 90
   readyPath: /-/ready?state=1
   ports:
-    http: { port: 9093, from: [console, test, prometheus] }
+    http: { port: 9093, from: [gateway, test, prometheus] }
     cluster-tcp: { port: 9094, from: [{{ $cell }}, test] }
     cluster-udp: { port: 9094, protocol: UDP, from: [{{ $cell }}, test] }
     {{- if $senders }}
@@ -90,7 +90,7 @@ scheduler:
   stopSeconds: 60
   readyPath: /-/ready
   ports:
-    http: { port: 9096, from: [console, prometheus] }
+    http: { port: 9096, from: [gateway, prometheus] }
     grpc: { port: 9097, from: [scheduler] }
     cluster-tcp: { port: 9194, from: [scheduler] }
     cluster-udp: { port: 9194, protocol: UDP, from: [scheduler] }
@@ -144,7 +144,7 @@ scheduler:
     {{- if $isOpen }}
     - --web.enable-rule-api
     {{- end }}
-console:
+gateway:
   kind: Deployment
   securitySecret: {{ quote $security }}
   stopSeconds: 30

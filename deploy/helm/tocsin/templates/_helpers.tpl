@@ -52,7 +52,7 @@ others are components of their own, because the selector of the first cannot cha
 
 {{/* This program answers at the one address. */}}
 {{- define "tocsin.front" -}}
-{{ ternary "alertmanager" "console" (eq .Values.mode "alertmanager") }}
+{{ ternary "alertmanager" "gateway" (eq .Values.mode "alertmanager") }}
 {{- end }}
 
 {{- define "tocsin.externalUrl" -}}

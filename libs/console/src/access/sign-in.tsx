@@ -15,7 +15,7 @@ const ERRORS: Readonly<Record<SignInError, string>> = {
   'not-https': 'Signing in needs an https address in --web.external-url.',
 };
 
-/** The console service has one sign-in for all its clusters. */
+/** The gateway has one sign-in for all its clusters. */
 const serverRoot = root.replace(/(?<=\/)clusters\/[^/]+\/$/, '');
 
 const errorName = new URLSearchParams(location.search).get('sign-in-error');

@@ -4,7 +4,7 @@ import type { ReactElement } from 'react';
 import { Route, Switch } from 'wouter';
 import { PageHead, Pending } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
-import { isBehindConsoleService } from '../shared/server.ts';
+import { isBehindGateway } from '../shared/server.ts';
 import { UpdateErrors } from '../shared/update-errors.tsx';
 import { useAssurance } from '../shared/use-assurance.ts';
 import { Audit } from './audit.tsx';
@@ -34,7 +34,7 @@ function Health(): ReactElement {
       meta: { isCostly: true },
     },
   );
-  const checked = useEndpoint(getBackends, {}, { enabled: isBehindConsoleService });
+  const checked = useEndpoint(getBackends, {}, { enabled: isBehindGateway });
   const { now = Date.now(), replicas = [] } = cluster ?? {};
   const groups = serviceGroups(replicas, checked.data?.backends ?? [], now);
   const failing = groups.flatMap(({ services }) => services).filter(({ isFailing }) => isFailing);

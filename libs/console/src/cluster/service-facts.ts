@@ -1,4 +1,4 @@
-/** The state of the processes around the alertmanagers, from the replicas and from the console service. */
+/** The state of the processes around the alertmanagers, from the replicas and from the gateway. */
 import type { ReplicaDetails } from '@tocsin/api';
 import type { BackendList } from '@tocsin/api';
 import { formatAge, formatTime, iso, listed } from '../shared/words.ts';
@@ -77,7 +77,7 @@ const group = (title: string, services: readonly Service[], otherwise = 'Unknown
   otherwise,
 });
 
-/** `backends` is empty without the console service. Schedulers are then only known by the alerts that they send. */
+/** `backends` is empty without the gateway. Schedulers are then only known by the alerts that they send. */
 export function serviceGroups(
   replicas: Replicas,
   backends: BackendList['backends'],

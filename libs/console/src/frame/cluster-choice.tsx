@@ -5,7 +5,7 @@ import { firstData, root } from '../shared/server.ts';
 const { cluster = '', clusters = [] } = firstData.backends ?? {};
 const serviceRoot = root.replace(/clusters\/[^/]+\/$/, '');
 
-/** Opens the same page in another cluster, if the console service has several. */
+/** Opens the same page in another cluster, if the gateway has several. */
 export const ClusterChoice = ({ path }: { readonly path: string }): ReactElement | false =>
   clusters.length > 1 && (
     <Select

@@ -2,7 +2,7 @@
 import { lazy, Suspense, type ReactElement } from 'react';
 import { useRoute } from 'wouter';
 import { PageHead, useParameters } from '../shared/page.tsx';
-import { hasSchedulers, isBehindConsoleService, root } from '../shared/server.ts';
+import { hasSchedulers, isBehindGateway, root } from '../shared/server.ts';
 import { AllRules } from './rule-list.tsx';
 import { OneRule } from './rule-page.tsx';
 import './rules.css';
@@ -24,7 +24,7 @@ export function Rules(): ReactElement {
 
 const SCHEDULER_FLAG = '--scheduler.url=http://SCHEDULER:9096';
 const COMMAND = [
-  'tocsin-console',
+  'tocsin-gateway',
   '--cluster.secret-file=FILE',
   `--alertmanager.url=${location.origin}${root.slice(0, -1)}`,
   SCHEDULER_FLAG,
@@ -34,17 +34,13 @@ const NoSchedulers = (): ReactElement => (
   <div className="page">
     <PageHead title="Rules" />
     <div className="blank rules-none">
-      <b>
-        {isBehindConsoleService
-          ? 'This cluster has no schedulers'
-          : 'An alertmanager does not know the rules'}
-      </b>
+      <b>{isBehindGateway ? 'This cluster has no schedulers' : 'An alertmanager does not know the rules'}</b>
       <p>
-        {isBehindConsoleService
-          ? 'If you run schedulers, give the console service their addresses:'
-          : 'The console service shows the rules of your schedulers. Open it on port 3000, or start it:'}
+        {isBehindGateway
+          ? 'If you run schedulers, give the gateway their addresses:'
+          : 'The gateway shows the rules of your schedulers. Open it on port 3000, or start it:'}
       </p>
-      <pre className="code">{isBehindConsoleService ? SCHEDULER_FLAG : COMMAND}</pre>
+      <pre className="code">{isBehindGateway ? SCHEDULER_FLAG : COMMAND}</pre>
       <p>If Prometheus evaluates your rules, you find them on its own page.</p>
     </div>
   </div>

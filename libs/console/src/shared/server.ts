@@ -27,7 +27,7 @@ interface FirstData {
   readonly problems?: ProblemPage | undefined;
   readonly receivers?: ReceiversHealth | undefined;
   readonly cluster?: ShownCluster | undefined;
-  /** Only the console service has backends. */
+  /** Only the gateway has backends. */
   readonly backends?: BackendList | null;
   /** Only the story of an alert or a problem has these two. They are checked when it is loaded. */
   readonly explanation?: unknown;
@@ -36,7 +36,7 @@ interface FirstData {
   readonly answers?: Readonly<Record<string, unknown>>;
 }
 
-/** The console service passes on answers of other releases. Those that do not fit are requested again. */
+/** The gateway passes on answers of other releases. Those that do not fit are requested again. */
 function readFirstData(): FirstData {
   const given = JSON.parse(document.getElementById('data')?.textContent || '{}') as FirstData;
   return {
@@ -52,7 +52,7 @@ function readFirstData(): FirstData {
 /** What the document already contains. It is only valid for the view that was opened, and soon out of date. */
 export let firstData: FirstData = readFirstData();
 /** It is false if an alertmanager has served this page, which knows no schedulers. */
-export const isBehindConsoleService: boolean = firstData.backends !== undefined;
+export const isBehindGateway: boolean = firstData.backends !== undefined;
 export const hasSchedulers: boolean =
   firstData.backends?.backends.some(({ kind }) => kind === 'scheduler') === true;
 /** Call this after the first view was rendered. */
@@ -138,7 +138,7 @@ export function write<T = unknown>(
   return request(path, init, onHeaders);
 }
 
-/** Works like `write`. Resolves with the replicas that the console service names because they have not confirmed the change. */
+/** Works like `write`. Resolves with the replicas that the gateway names because they have not confirmed the change. */
 export async function save(
   method: 'POST' | 'PUT' | 'DELETE',
   path: string,

@@ -7,7 +7,7 @@ import { TakeButton } from '../acks/take-button.tsx';
 import type { AckTarget } from '../acks/target.ts';
 import { Button, TextButton, TextLink } from '../shared/controls.tsx';
 import { DASHBOARDS, linkOf, RUNBOOKS } from '../shared/problem.ts';
-import { hasSchedulers, isBehindConsoleService } from '../shared/server.ts';
+import { hasSchedulers, isBehindGateway } from '../shared/server.ts';
 import { Time } from '../shared/time.tsx';
 import { alertsAddress, matcher, matchersOfLabels } from '../shared/view.ts';
 import { counted } from '../shared/words.ts';
@@ -212,9 +212,9 @@ export function AlertPanels({
           </Fact>
           {!hasSchedulers && (
             <Fact name="No chart">
-              {isBehindConsoleService
+              {isBehindGateway
                 ? 'Charts need a scheduler with a data source, and this cluster has none.'
-                : 'An alertmanager has no data sources. The console service draws charts if it knows a scheduler.'}
+                : 'An alertmanager has no data sources. The gateway draws charts if it knows a scheduler.'}
             </Fact>
           )}
         </dl>

@@ -27,7 +27,7 @@ import {
 import type { SenderTable } from '@tocsin/model';
 import { isSuccess, summaryOf } from '../answers.ts';
 import { consoleMetrics } from '../metrics.ts';
-import type { ConsoleParts } from '../parts.ts';
+import type { GatewayParts } from '../parts.ts';
 import { addressOf, type BackendUrl } from './backend-url.ts';
 import { tableIn, tableRequest } from './cell-table.ts';
 import { forwardedHeaders, targetOf } from './forwarded-request.ts';
@@ -42,7 +42,7 @@ const TABLE_RETRY_MAX_MS = 60_000;
 const PROCESSES_MAX = 16;
 
 const NOT_TOCSIN =
-  'this server is not Tocsin, so the console service sends it no requests; correct or remove its URL';
+  'this server is not Tocsin, so the gateway sends it no requests; correct or remove its URL';
 
 /** A backend that is `not-ready` answers, but may not have the state of its peers yet. A `foreign` one is not Tocsin. */
 type Health = 'healthy' | 'not-ready' | 'unreachable' | 'foreign';
@@ -77,12 +77,12 @@ export class Backend {
   #notLoaded: readonly string[] = [];
   /** The processes that have answered at this address. The latest comes first. */
   #processIds: readonly string[] = [];
-  readonly #parts: ConsoleParts;
+  readonly #parts: GatewayParts;
   readonly #listeners = new Set<() => void>();
   #cancelCheck: Cancel | undefined;
   #isStopped = false;
 
-  constructor(url: BackendUrl, parts: ConsoleParts) {
+  constructor(url: BackendUrl, parts: GatewayParts) {
     this.url = url;
     this.#parts = parts;
     this.name = this.address = addressOf(url);

@@ -1,11 +1,11 @@
-/** Reads the table of cells from an alertmanager, in the name of the console service itself. */
+/** Reads the table of cells from an alertmanager, in the name of the gateway itself. */
 import { checkedAnswer, fullPathOf, getCellTable } from '@tocsin/api';
 import type { HttpRequest, HttpResponse, Identity } from '@tocsin/kernel';
 import { senderTableOf, type SenderTable } from '@tocsin/model';
 import { summaryOf, textOf } from '../answers.ts';
 
 const VIEWER: Identity = {
-  name: 'console',
+  name: 'gateway',
   method: 'password',
   groups: [],
   grants: [{ role: 'viewer', tenants: 'all', matchers: [] }],

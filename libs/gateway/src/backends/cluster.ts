@@ -1,7 +1,7 @@
 import type { BackendList } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import { formatMillis, instantOf } from '@tocsin/model';
-import type { ConsoleParts } from '../parts.ts';
+import type { GatewayParts } from '../parts.ts';
 import { parseBackendUrl, type BackendKind } from './backend-url.ts';
 import type { Backend } from './backend.ts';
 import { Pool } from './pool.ts';
@@ -11,7 +11,7 @@ export interface Cluster extends Readonly<Record<BackendKind, Pool>> {
 }
 
 /** Returns the clusters in the order of the flags. Throws AppError `invalid`, which names the flag. */
-export function clustersOf(parts: ConsoleParts): readonly Cluster[] {
+export function clustersOf(parts: GatewayParts): readonly Cluster[] {
   const alertmanagers = parts.alertmanagerUrls.map((text) => parseBackendUrl('alertmanager', text));
   const schedulers = parts.schedulerUrls.map((text) => parseBackendUrl('scheduler', text));
   const names = [...new Set(alertmanagers.map(({ cluster }) => cluster))];

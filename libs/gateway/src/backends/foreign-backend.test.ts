@@ -3,7 +3,7 @@ import { delay, REPORT_REQUEST, type HttpRequest } from '@tocsin/kernel';
 import { annWith, grantOf } from '@tocsin/kernel/testing';
 import { beforeEach, expect, it } from 'vitest';
 import { json, textOf } from '../answers.ts';
-import { TestConsole, type TestServer } from '../testing/test-console.ts';
+import { TestGateway, type TestServer } from '../testing/test-gateway.ts';
 
 const CALLER: Partial<HttpRequest> = {
   identity: { ...annWith(grantOf('admin')), method: 'password' },
@@ -20,10 +20,10 @@ const REQUESTS = [
 ];
 const REFUSAL = 'this server is not Tocsin';
 
-let front: TestConsole;
+let front: TestGateway;
 let a: TestServer;
 beforeEach(() => {
-  front = new TestConsole(turn);
+  front = new TestGateway(turn);
   a = front.server('a');
 });
 

@@ -2,7 +2,7 @@
 import { messageOf, tenantOfRequest, withTimeout, type Cancel, type HttpRequest } from '@tocsin/kernel';
 import { newestTable, replicasOfTenant, type SenderTable } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
-import type { ConsoleParts } from '../parts.ts';
+import type { GatewayParts } from '../parts.ts';
 import { addressOf, type BackendUrl } from './backend-url.ts';
 import { Backend } from './backend.ts';
 
@@ -25,7 +25,7 @@ function tenantIn(request: HttpRequest): string {
 
 export class Pool {
   backends: readonly Backend[] = [];
-  readonly #parts: ConsoleParts;
+  readonly #parts: GatewayParts;
   /** The hosts behind each URL. A name stands for itself until it is resolved, so that it is listed with its error. */
   readonly #hosts: Map<BackendUrl, readonly string[]>;
   readonly #unresolved = new Set<BackendUrl>();
@@ -35,7 +35,7 @@ export class Pool {
   #cancel: Cancel | undefined;
   #isStopped = false;
 
-  constructor(urls: readonly BackendUrl[], parts: ConsoleParts) {
+  constructor(urls: readonly BackendUrl[], parts: GatewayParts) {
     this.#parts = parts;
     this.#hosts = new Map(urls.map((url) => [url, [url.host]]));
   }

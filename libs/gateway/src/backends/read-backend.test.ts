@@ -1,10 +1,10 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { textOf } from '../answers.ts';
-import { TestConsole } from '../testing/test-console.ts';
+import { TestGateway } from '../testing/test-gateway.ts';
 
 it('reads only the reports of its own backends, and never asks another one instead', async () => {
-  const front = new TestConsole(turn);
+  const front = new TestGateway(turn);
   await front.start(['http://a:1', 'http://b:1']);
   const read = async (query: string): Promise<string> => {
     const response = await front.request('GET', `/api/v2/tocsin/backends/read?${query}`);

@@ -1,4 +1,4 @@
-/** Lets `tocsin doctor` ask each backend, although it may only be able to reach the console service. */
+/** Lets `tocsin doctor` ask each backend, although it may only be able to reach the gateway. */
 import type { getBackendAnswer, Input } from '@tocsin/api';
 import { messageOf, unexpected, type HttpResponse } from '@tocsin/kernel';
 import { failure } from '../answers.ts';

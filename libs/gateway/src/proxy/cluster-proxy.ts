@@ -15,7 +15,7 @@ import { writeToAll, writeToOne } from './write.ts';
 
 export const NO_SCHEDULERS: HttpResponse = failure(
   501,
-  'this cluster has no schedulers; name them with --scheduler.url of the console service',
+  'this cluster has no schedulers; name them with --scheduler.url of the gateway',
 );
 
 /** The tenants of a cell that does not answer soon fail over to another one. */

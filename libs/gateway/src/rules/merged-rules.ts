@@ -19,7 +19,7 @@ const ERRORS_MAX = 20;
 /** The number of instances on a page, times the number of schedulers that evaluate them. */
 const INSTANCE_CELLS_MAX = 45;
 
-/** The parts of both answers that say whom the console service has asked. */
+/** The parts of both answers that say whom the gateway has asked. */
 export type Asked = Pick<RuleList, 'at' | 'schedulers' | 'missingReplicas'>;
 
 type Report = readonly [scheduler: string, summary: RuleSummary];

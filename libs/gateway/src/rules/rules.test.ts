@@ -2,7 +2,7 @@ import type { RuleSummary, SentNotification } from '@tocsin/api';
 import { setImmediate as turn } from 'node:timers/promises';
 import { beforeEach, expect, it } from 'vitest';
 import { json, textOf } from '../answers.ts';
-import { TestConsole } from '../testing/test-console.ts';
+import { TestGateway } from '../testing/test-gateway.ts';
 
 const health = { active: 3, overdue: 0, lastEvaluation: null, isDatabaseUnreachable: false, isCutOff: false };
 const rule = (name: string, state: RuleSummary['state'], isEvaluatedHere = true): RuleSummary => ({
@@ -21,12 +21,12 @@ const rule = (name: string, state: RuleSummary['state'], isEvaluatedHere = true)
   isEvaluatedHere,
 });
 
-let front: TestConsole;
+let front: TestGateway;
 const read = async (path: string): Promise<unknown> =>
   JSON.parse(textOf(await front.request('GET', `/api/v2/tocsin/${path}`)));
 
 beforeEach(async () => {
-  front = new TestConsole(turn);
+  front = new TestGateway(turn);
   await front.start(['http://am:1'], ['http://s1:1', 'http://s2:1']);
   front.server('s1').answer = () =>
     json({ rules: [rule('A', 'normal'), rule('B', 'firing'), rule('C', 'normal')], errors: [], health });

@@ -120,7 +120,7 @@ export interface SchedulerParts extends Seams {
 export interface Scheduler {
   readonly http: HttpHandler;
   readonly edits: SharedEdits;
-  /** Returns the keys of the writes that this scheduler cannot load, for its report to the console service. */
+  /** Returns the keys of the writes that this scheduler cannot load, for its report to the gateway. */
   readonly notLoaded: () => readonly string[];
   /** Checks no rights. Without `isProbing`, it asks no alertmanager and no data source. */
   status(isProbing: boolean): Promise<ShownScheduler>;

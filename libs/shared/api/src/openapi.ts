@@ -61,7 +61,7 @@ export function operationOf(endpoint: Endpoint): { readonly responses: Readonly<
   return operation;
 }
 
-/** Returns a document without `info`, for the scheduler and the console service. */
+/** Returns a document without `info`, for the scheduler and the gateway. */
 export function documentOf(endpoints: readonly Endpoint[]) {
   const paths: Record<string, Record<string, object>> = {};
   const content = { [ERROR_MEDIA_TYPE]: { schema: { $ref: '#/components/schemas/Error' } } };

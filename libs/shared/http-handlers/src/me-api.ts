@@ -25,7 +25,7 @@ export function meOf({ parts, tenantNameOf, tenantNames }: Deps, request: HttpRe
     given ?? (['sender', role] as const).map((each): Grant => ({ role: each, tenants: 'all', matchers: [] }));
   const asked = tenantNameOf(request);
   const isNamed = tenantNames().length > 1 && namedTenant(request) !== undefined;
-  // Without a security file, a gateway may keep tenants apart with a header. They must not learn of each other.
+  // Without a security file, a proxy may keep tenants apart with a header. They must not learn of each other.
   const tenants =
     given === undefined
       ? [asked]

@@ -8,7 +8,7 @@ import {
 } from '@tocsin/kernel';
 import { maskAckTokens } from '@tocsin/model';
 
-/** Load balancers, Kubernetes and the console service request these paths every few seconds. */
+/** Load balancers, Kubernetes and the gateway request these paths every few seconds. */
 const PROBES: ReadonlySet<string> = new Set(['/-/healthy', '/-/ready']);
 
 /** Wraps every request in a server span while tracing is on. Spans of the handler become its children. */

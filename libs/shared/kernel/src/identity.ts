@@ -14,7 +14,7 @@ export interface Identity {
   readonly grants?: readonly Grant[] | undefined;
   /** The server that the caller has reached has an OpenID provider. */
   readonly canSignIn?: boolean;
-  /** The caller is anonymous because the console service has passed the request on without a valid signature. */
+  /** The caller is anonymous because the gateway has passed the request on without a valid signature. */
   readonly isUnverified?: true;
 }
 

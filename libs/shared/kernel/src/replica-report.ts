@@ -1,23 +1,23 @@
 /**
  * @module kernel/replica-report
  *
- * What a scheduler or an alertmanager reports to the console service: its name, its version, and which changes are in
+ * What a scheduler or an alertmanager reports to the gateway: its name, its version, and which changes are in
  * effect. The report consists of response headers, and only requests that ask for it get one. Other programs
- * ignore the question, which is how the console service recognises and refuses them.
+ * ignore the question, which is how the gateway recognises and refuses them.
  */
 import type { HttpHandler, HttpRequest, HttpResponse } from './http.ts';
 
 /** The request header that asks for a report. Its value is the revision that the replica should have, or 0. */
 export const REPORT_REQUEST = 'tocsin-report';
 
-/** The request header with which the console service says how many replicas could have got a write. */
+/** The request header with which the gateway says how many replicas could have got a write. */
 export const REPLICA_COUNT = 'tocsin-replica-count';
 
 /** The response headers. Names of replicas are percent-encoded. */
 export const REPORT = {
   replica: 'Tocsin-Replica',
   version: 'Tocsin-Version',
-  /** The random ID of the process, for which the console service signs identities. The server adds it. */
+  /** The random ID of the process, for which the gateway signs identities. The server adds it. */
   process: 'Tocsin-Process',
   /** The revision of the edited rules or routing that is in effect. */
   revision: 'Tocsin-Revision',

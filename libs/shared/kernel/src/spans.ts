@@ -48,7 +48,7 @@ export interface SpanSpec<Attribute extends SpanAttribute = SpanAttribute> {
   /** Words in capitals stand for a value. Such a span gets its name from `Span.rename`. */
   readonly name: string;
   readonly kind: 'internal' | 'server' | 'client';
-  readonly services: readonly ('scheduler' | 'alertmanager' | 'receivers' | 'console')[];
+  readonly services: readonly ('scheduler' | 'alertmanager' | 'receivers' | 'gateway')[];
   readonly help: string;
   readonly attributes: readonly Attribute[];
 }
@@ -99,15 +99,15 @@ export const spans = {
   httpRequest: {
     name: 'METHOD ROUTE',
     kind: 'server',
-    services: ['alertmanager', 'console'],
-    help: 'An HTTP request, such as `POST /api/v2/alerts`. Its parent comes from the header `traceparent`. If the path is unknown, or the console service only passes the request on, the name is just the method. Health checks and `/metrics` have no span.',
+    services: ['alertmanager', 'gateway'],
+    help: 'An HTTP request, such as `POST /api/v2/alerts`. Its parent comes from the header `traceparent`. If the path is unknown, or the gateway only passes the request on, the name is just the method. Health checks and `/metrics` have no span.',
     attributes: ['http.request.method', 'http.route', 'url.path', 'http.response.status_code'],
   },
   forward: {
     name: 'METHOD',
     kind: 'client',
-    services: ['console'],
-    help: 'The console service passes a request on to one backend.',
+    services: ['gateway'],
+    help: 'The gateway passes a request on to one backend.',
     attributes: ['http.request.method', 'server.address', 'server.port', 'http.response.status_code'],
   },
   flush: {

@@ -1,7 +1,7 @@
 /**
  * @module model/cell-choice
  *
- * Decides which alertmanagers a scheduler or the console service uses for a tenant. A wrong choice costs a detour or a
+ * Decides which alertmanagers a scheduler or the gateway uses for a tenant. A wrong choice costs a detour or a
  * retry, because a cell forwards what belongs to another one, or refuses it. So whenever something is unknown, more
  * replicas are chosen, and never none.
  *

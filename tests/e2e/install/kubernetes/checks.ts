@@ -24,7 +24,7 @@ export async function checkDemo(stage: Stage): Promise<void> {
   );
   await step('the kustomize example of the manual is accepted without warnings', () => checkKustomize(stage));
   await step('the demo installs, runs on Node.js 24 and notifies', async () => {
-    const small = '--set=alertmanager.replicas=2,console.replicas=1,receivers.replicas=1';
+    const small = '--set=alertmanager.replicas=2,gateway.replicas=1,receivers.replicas=1';
     await release.apply(
       ...DEMO,
       small,

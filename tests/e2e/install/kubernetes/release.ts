@@ -9,7 +9,7 @@ import { helm, startControlPlane } from './api.ts';
 import { KubernetesNode } from './node.ts';
 
 const CHART = join(rootDir, 'deploy/helm/tocsin');
-export const COMPONENTS: readonly string[] = ['alertmanager', 'receivers', 'scheduler', 'console'];
+export const COMPONENTS: readonly string[] = ['alertmanager', 'receivers', 'scheduler', 'gateway'];
 export const WAIT: readonly string[] = ['--wait', '--timeout=10m'];
 /** No pod outside of the release may connect, so a connection that the policies forget is noticed. */
 export const DEMO: readonly string[] = [
@@ -27,7 +27,7 @@ export class Release {
   /** The path of the ingress, if it has one. */
   path = '';
   /** The names of the pods that serve the console begin with this. */
-  front = 'tocsin-console';
+  front = 'tocsin-gateway';
   /** The alerts that must have been notified, as the sink names them. */
   readonly #expected = ['Welcome'];
   readonly #received: Seen[] = [];

@@ -1,4 +1,4 @@
-{{- $like := ternary "console" "alertmanager" (eq .Values.mode "scheduler") }}
+{{- $like := ternary "gateway" "alertmanager" (eq .Values.mode "scheduler") }}
 {{- $alertmanagers := include "tocsin.alertmanagers" . | fromYaml }}
 {{- $hosts := list $alertmanagers.host }}
 {{- range without (include "tocsin.cells" . | fromYamlArray) "alertmanager" }}

@@ -8,7 +8,7 @@ spec:
   selector:
     matchLabels: {{- include "tocsin.releaseLabels" $ | nindent 6 }}
     matchExpressions:
-      - { key: app.kubernetes.io/component, operator: In, values: [{{ include "tocsin.cells" $ | fromYamlArray | default (list "alertmanager") | join ", " }}, receivers, scheduler, console] }
+      - { key: app.kubernetes.io/component, operator: In, values: [{{ include "tocsin.cells" $ | fromYamlArray | default (list "alertmanager") | join ", " }}, receivers, scheduler, gateway] }
   endpoints:
     - port: http
       interval: {{ .interval }}
@@ -17,7 +17,7 @@ spec:
       {{- $relabelings = prepend $relabelings (dict
         "action" "replace"
         "sourceLabels" (list "__meta_kubernetes_service_label_app_kubernetes_io_component")
-        "regex" (ternary (include "tocsin.cells" $ | fromYamlArray | join "|") "console" (eq $.Values.mode "alertmanager"))
+        "regex" (ternary (include "tocsin.cells" $ | fromYamlArray | join "|") "gateway" (eq $.Values.mode "alertmanager"))
         "targetLabel" "__metrics_path__"
         "replacement" (print . "/metrics")) }}
       {{- end }}

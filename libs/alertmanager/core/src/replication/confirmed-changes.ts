@@ -6,7 +6,7 @@ import type { ChannelEntry, ChannelName, ClusterPort, EntryStamp } from '@tocsin
 import { delay, type Seams } from '@tocsin/kernel';
 import { compareInstants } from '@tocsin/model';
 
-/** The console service answers within 5 seconds, which includes this time. */
+/** The gateway answers within 5 seconds, which includes this time. */
 const WAIT_MS = 4_500;
 const CHECK_EVERY_MS = 10;
 

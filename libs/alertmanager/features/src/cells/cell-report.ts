@@ -1,4 +1,4 @@
-/** What a replica says about the cells to `tocsin doctor`, and to the console service. */
+/** What a replica says about the cells to `tocsin doctor`, and to the gateway. */
 import type { AlertmanagerCore } from '@tocsin/alertmanager-core';
 import { getCellTable, type CellReport } from '@tocsin/api';
 import { AppError, hasEverywhere, messageOf } from '@tocsin/kernel';

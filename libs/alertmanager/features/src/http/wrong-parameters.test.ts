@@ -23,7 +23,7 @@ it('refuses a wrong value of each query parameter, and names the field and the v
     for (const name of names.filter((each) => !ANY_TEXT.has(each) && !path.includes('{'))) {
       const target = `/api/v2/tocsin/${path}?${name === 'filter' ? '' : labels}${name}=${WRONG}`;
       const { body, status } = await onCall.request('GET', target);
-      // The scheduler and the console service answer the others.
+      // The scheduler and the gateway answer the others.
       if (status === 404) continue;
       const { field, value } = body as Readonly<Record<string, string | undefined>>;
       if (status === 400 && field?.startsWith(name) && value?.includes(WRONG)) refused++;

@@ -298,7 +298,7 @@ describe('an upload', () => {
 });
 
 describe('a replica that cannot load what is stored', () => {
-  /** Sends a request as the console service does. */
+  /** Sends a request as the gateway does. */
   const reported = async (
     { service }: TestAlertmanager,
     method: string,
@@ -321,7 +321,7 @@ describe('a replica that cannot load what is stored', () => {
   const notLoadedOf = async (alertmanager: TestAlertmanager): Promise<string | undefined> =>
     (await reported(alertmanager, 'GET', '/-/ready')).headers['Tocsin-Not-Loaded'];
 
-  it.each(['', 'shop'])('confirms no write, and tells the console service: tenant "%s"', async (tenant) => {
+  it.each(['', 'shop'])('confirms no write, and tells the gateway: tenant "%s"', async (tenant) => {
     const withVariable = (name: string): string => configOf(name, 'url: ${HOOK}');
     const first = await started({
       configuration: withVariable('file'),

@@ -2,7 +2,7 @@
  * Checks the rules that a request saves, whichever API it uses.
  *
  * Schedulers share edited rules, but not their files or their release, so one may be unable to load what another has
- * accepted. Each reports the writes that it cannot load, and the console service compares them with the write that it
+ * accepted. Each reports the writes that it cannot load, and the gateway compares them with the write that it
  * has passed on. A write is identified by its revision, because it can change thousands of rules.
  */
 import { AppError, NOT_LOADED_MAX, unexpected } from '@tocsin/kernel';

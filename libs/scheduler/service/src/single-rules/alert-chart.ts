@@ -4,7 +4,7 @@
  * in it only chooses among the configured data sources, the caller needs the right to run queries there, and the query
  * has tighter limits and other connections than those of rules and rule tests.
  *
- * A missing chart is an ordinary answer with a reason. After an error status, the console service would let each of
+ * A missing chart is an ordinary answer with a reason. After an error status, the gateway would let each of
  * the other schedulers run the same query.
  */
 import type { AlertChart, getAlertChart, Input, RuleChart } from '@tocsin/api';

@@ -54,7 +54,7 @@ export async function ruleChart(
     'data' in rule ? grafanaPlot(rule, loaded, asked, deps) : prometheusPlot(rule, loaded, asked, deps);
   const plot = await plotting.catch((error: unknown) => {
     if (error instanceof AppError && error.code === 'conflict') throw error;
-    // After a 503, the console service would let each of the other schedulers run the same costly query.
+    // After a 503, the gateway would let each of the other schedulers run the same costly query.
     if (error instanceof AppError && error.code === 'deadline')
       throw AppError.invalid('the query takes too long; choose a shorter period');
     // The error of a query may quote series.
@@ -96,7 +96,7 @@ function recordedPlot(
   { from, to }: Span,
   deps: RuleApiDeps,
 ): Omit<Plot, 'thresholds'> {
-  // After this answer, the console service asks the next scheduler.
+  // After this answer, the gateway asks the next scheduler.
   if (!deps.isEvaluating(groupKeyOf(loaded)))
     throw new AppError('conflict', 'this scheduler does not evaluate the rule, so it has no current samples');
   const span = spanOf(Math.min(to - from, Math.max(to - (since ?? to), RANGE_MIN_MS)), to);

@@ -1,4 +1,4 @@
-/** What this scheduler knows about its rules. The console service merges the answers of all schedulers. */
+/** What this scheduler knows about its rules. The gateway merges the answers of all schedulers. */
 import type { RuleDefinition, RuleDetails, RuleSummaries, RuleSummary } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
 import { formatMillis, instantOf, type LabelSet } from '@tocsin/model';

@@ -1,4 +1,4 @@
-/** What the console service says about the servers behind it. */
+/** What the gateway says about the servers behind it. */
 import * as v from 'valibot';
 import type { Endpoint, TypeOf } from '../endpoint.ts';
 import { reading } from '../parameters.ts';
@@ -13,7 +13,7 @@ export const getBackends = {
   output: v.object({
     cluster: text,
     clusters: described(texts, 'Each is served below `/clusters/NAME/`, and the first one also at the root.'),
-    version: described(text, 'The version of the console service.'),
+    version: described(text, 'The version of the gateway.'),
     backends: v.array(
       v.object({
         kind: word(['alertmanager', 'scheduler']),

@@ -1,4 +1,4 @@
-/** Rules as one scheduler sees them, and as the console service merges the answers of all. */
+/** Rules as one scheduler sees them, and as the gateway merges the answers of all. */
 import * as v from 'valibot';
 import type { Endpoint, TypeOf } from '../endpoint.ts';
 import { missingReplicas, optionalText, reading, wholeNumber } from '../parameters.ts';

@@ -29,7 +29,7 @@ interface Deps {
   readonly api: HttpHandler;
   readonly timers: Timers;
   readonly random: Random;
-  /** The console service sets this, so that each document contains the list of its backends. */
+  /** The gateway sets this, so that each document contains the list of its backends. */
   readonly hasBackends?: boolean;
   /** Tells whether the console can show rules, which it reads from schedulers. */
   readonly hasRules?: () => boolean;

@@ -254,7 +254,7 @@ describe('the identity that the console passes on', () => {
     };
     const [one, other] = [signerOf(secret), signerOf(next)];
     for (const [proxy, backend] of [[], [one], [undefined, one], [one, other]])
-      expect(refusal('loopback', proxy, backend)).toMatch(/console service.*--cluster\.secret-file.*--open/);
+      expect(refusal('loopback', proxy, backend)).toMatch(/gateway.*--cluster\.secret-file.*--open/);
     expect(refusal('loopback', one, one)).toBeUndefined();
     expect(refusal('anonymous', one, one)).toContain('listens on a network address');
   });

@@ -61,7 +61,7 @@ interface AccessOptions {
   readonly trail: AuditTrail;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Only the console service has backends. */
+  /** Only the gateway has backends. */
   readonly askBackends?: AskBackends | undefined;
 }
 
@@ -150,7 +150,7 @@ export class Access {
       const binding = forwarded?.binding;
       if (binding?.processIds.includes(this.processId) === false)
         return { address: given.address, refusal: 'misdirected' };
-      if (forwarded !== undefined) arrival = behindConsole(given, forwarded);
+      if (forwarded !== undefined) arrival = behindGateway(given, forwarded);
       if (policy === undefined)
         return arrival.lacksPassword
           ? { address: arrival.address, refusal: 'password' }
@@ -269,7 +269,7 @@ export class Access {
 const textOf = (identity: Identity): string => JSON.stringify(plainIdentity(identity));
 
 /** A password that the console has only passed on still counts. The console's own certificate or address does not. */
-function behindConsole(arrival: Arrival, { address, identity }: Caller): Arrival {
+function behindGateway(arrival: Arrival, { address, identity }: Caller): Arrival {
   const isNamedHere =
     arrival.identity.method === 'password' && !isSignedIn(identity) && identity.grants === undefined;
   return {

@@ -5,7 +5,7 @@
  * therefore keeps a list of the sessions that were ended and have not expired yet.
  *
  * The lists spread in two ways. A process with a database reads the records of sign-outs from the audit trail. The
- * console service has no database, and exchanges its list with all its backends. Both happen only while sessions are in
+ * gateway has no database, and exchanges its list with all its backends. Both happen only while sessions are in
  * use. Neither may lock people out: if the news is late, a request goes on with the list that the process has.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -68,7 +68,7 @@ export class EndedSessions {
     await awaitedBriefly(this.#exchange());
   }
 
-  /** Takes the list of a console service, and answers with the own one. Throws AppError `permission`. */
+  /** Takes the list of a gateway, and answers with the own one. Throws AppError `permission`. */
   async answer({ body }: HttpRequest): Promise<HttpResponse> {
     if (!this.#take(body))
       throw new AppError('permission', 'ended sessions must be signed with the cluster secret');
@@ -109,7 +109,7 @@ export class EndedSessions {
       query: [],
       headers: { host: 'localhost' },
       body: Buffer.from(signed),
-      identity: { name: 'console', method: 'password', groups: [] },
+      identity: { name: 'gateway', method: 'password', groups: [] },
     };
     await askBackends?.(request, ({ body }) => {
       if (typeof body === 'string' || body instanceof Uint8Array) this.#take(body);

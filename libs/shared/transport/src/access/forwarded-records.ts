@@ -1,5 +1,5 @@
 /**
- * The console service has no database, but people sign in there. So it sends its audit records to an alertmanager, which
+ * The gateway has no database, but people sign in there. So it sends its audit records to an alertmanager, which
  * stores them with its own. They are signed with the cluster secret, so that not even an admin can invent one.
  */
 import {
@@ -29,7 +29,7 @@ export async function sendRecords(
     query: [],
     headers: { host: 'localhost' },
     body: Buffer.from(signer.sign(RECORDS_PATH, records, now + LIFETIME_MS)),
-    identity: { name: 'console', method: 'password', groups: [] },
+    identity: { name: 'gateway', method: 'password', groups: [] },
   });
   // A Prometheus Alertmanager has no audit trail. The records are in the log anyway.
   if (status < 300 || status === 404) return;

@@ -56,6 +56,6 @@ export function capacityOf(maxBodyBytes: number, getConcurrency: number): Capaci
   };
 }
 
-/** The other descriptors are for files, peers, receivers, and the backends of the console service. */
+/** The other descriptors are for files, peers, receivers, and the backends of the gateway. */
 export const connectionsMax = (): number =>
   Math.min(CONNECTIONS_MAX, descriptorsMax() / 4, memoryBytesMax() / MEMORY_PER_CONNECTION);

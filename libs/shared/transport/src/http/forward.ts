@@ -1,7 +1,7 @@
 /**
  * @module transport/http/forward
  *
- * The HTTP client of the console service. If a reused connection breaks, nobody can tell whether the server had
+ * The HTTP client of the gateway. If a reused connection breaks, nobody can tell whether the server had
  * already read the request. So a request that must not arrive twice gets a new connection: as long as that is not
  * established, the request has certainly not been sent, and another server may get it.
  */

@@ -544,7 +544,7 @@ const plain = (status: number, body: string, more: HttpResponse['headers'] = {})
 
 type WholeResponse = HttpResponse & { readonly body: string | Uint8Array };
 
-/** Errors of the server itself, and of the console service, have the same form as those of the routes. */
+/** Errors of the server itself, and of the gateway, have the same form as those of the routes. */
 const inFormOf = ({ url }: Wire, response: WholeResponse, facts?: AppError['facts']): WholeResponse =>
   response.status >= 400 && isOwnApi(url.split('?', 1)[0] ?? '') ? inErrorForm(response, facts) : response;
 

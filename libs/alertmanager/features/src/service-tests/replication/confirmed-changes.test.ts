@@ -15,7 +15,7 @@ it.each([
     'm0',
   ],
   ['has not answered for almost 5 seconds', () => undefined, 3_000, 'm0'],
-])('confirms a silence to the console service when the peer %s', async (_, act, waitMs, expected) => {
+])('confirms a silence to the gateway when the peer %s', async (_, act, waitMs, expected) => {
   const cluster = new FakeCluster();
   const configuration = { route: { receiver: 'team' }, receivers: [{ name: 'team' }] };
   const alertmanager = new TestAlertmanager({ turn, configuration, cluster: () => cluster });

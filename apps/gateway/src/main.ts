@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { systemResolver } from '@tocsin/cluster-adapters';
-import { startConsoleService } from '@tocsin/gateway';
+import { startGateway } from '@tocsin/gateway';
 import { AppError, AuditTrail, BODY_BYTES, type AuditRecord } from '@tocsin/kernel';
 import {
   auditLogger,
@@ -27,10 +27,10 @@ import {
 import { settings } from './settings.ts';
 
 const program = {
-  program: 'console',
+  program: 'gateway',
   summary:
-    'Tocsin console service: the console and all APIs at one address, in front of all alertmanagers and schedulers. Stateless; run as many replicas as you like.',
-  versionText: versionTextOf('console'),
+    'Tocsin gateway: the console and all APIs at one address, in front of all alertmanagers and schedulers. Stateless; run as many replicas as you like.',
+  versionText: versionTextOf('gateway'),
 };
 
 async function main(): Promise<void> {
@@ -40,11 +40,11 @@ async function main(): Promise<void> {
     throw AppError.invalid(
       '--security.file needs --cluster.secret-file, to sign the identity of callers; create it with: tocsin secret create FILE',
     );
-  const { life, ...seams } = openProcess('console', values, warnings);
+  const { life, ...seams } = openProcess('gateway', values, warnings);
   const { logger } = seams;
 
   const replica = `${hostname()}:${parseListenAddress(values.webListenAddress).port}`;
-  const tracer = await traceProcess('console', replica, { life, logger });
+  const tracer = await traceProcess('gateway', replica, { life, logger });
 
   const externalUrl = (values.webExternalUrl || `http://${replica}`).replace(/\/+$/, '');
   const forward = (records: readonly AuditRecord[]): Promise<void> =>
@@ -69,7 +69,7 @@ async function main(): Promise<void> {
   );
   life.onStop('close connections to the backends', 1_000, () => Promise.resolve(client.close()));
   const resolver = systemResolver();
-  const service = await startConsoleService({
+  const service = await startGateway({
     alertmanagerUrls: values.alertmanagerUrl,
     schedulerUrls: values.schedulerUrl,
     version: build.version,
@@ -101,4 +101,4 @@ async function main(): Promise<void> {
   superviseProcess({ lifecycle: life, logger });
 }
 
-runService('console', main);
+runService('gateway', main);

@@ -1,4 +1,4 @@
-/** The console service in front of real alertmanagers and schedulers, and the pages for rules in Chromium. */
+/** The gateway in front of real alertmanagers and schedulers, and the pages for rules in Chromium. */
 import { randomBytes } from 'node:crypto';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
@@ -41,7 +41,7 @@ const silence = (): object => ({
 });
 
 describe.skipIf(!has('chromium') || !has('prometheus') || !has('alertmanager') || !hasPostgres())(
-  'the console service',
+  'the gateway',
   () => {
     let stage: Stage;
     let replicas: readonly Replica[];
@@ -53,7 +53,7 @@ describe.skipIf(!has('chromium') || !has('prometheus') || !has('alertmanager') |
     let page: Page;
     let pageErrors: readonly string[];
 
-    async function startConsole(name: string, args: readonly string[]): Promise<typeof front> {
+    async function startGateway(name: string, args: readonly string[]): Promise<typeof front> {
       const address = `${HOST}:${await freePort()}`;
       const backends = [
         ...replicas.map(({ url }) => `--alertmanager.url=shop=${url}`),
@@ -61,7 +61,7 @@ describe.skipIf(!has('chromium') || !has('prometheus') || !has('alertmanager') |
       ];
       return {
         url: `http://${address}`,
-        ...(await stage.app(name, 'console', [`--web.listen-address=${address}`, ...backends, ...args])),
+        ...(await stage.app(name, 'gateway', [`--web.listen-address=${address}`, ...backends, ...args])),
       };
     }
 
@@ -92,11 +92,11 @@ describe.skipIf(!has('chromium') || !has('prometheus') || !has('alertmanager') |
       );
       await untilReady(replicas);
       [front, open] = await Promise.all([
-        startConsole('front', [
+        startGateway('front', [
           secret,
           `--web.config.file=${stage.file('web.yml', `basic_auth_users: {alice: '${HASH}'}`)}`,
         ]),
-        startConsole(
+        startGateway(
           'open',
           real.map(({ url }) => `--alertmanager.url=legacy=${url}`),
         ),

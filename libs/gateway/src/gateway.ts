@@ -1,5 +1,5 @@
 /**
- * @module gateway/console-service
+ * @module gateway/gateway
  *
  * One address in front of all alertmanagers and schedulers. The service keeps no state besides the health of its
  * backends, so any number of replicas can run. The first cluster is served at the root, and every cluster below
@@ -11,11 +11,11 @@ import { failure } from './answers.ts';
 import { backendsOf, clustersOf, type Cluster } from './backends/cluster.ts';
 import { clusterHttp } from './cluster-http.ts';
 import { consoleMetrics } from './metrics.ts';
-import type { ConsoleParts } from './parts.ts';
+import type { GatewayParts } from './parts.ts';
 import { ClusterProxy } from './proxy/cluster-proxy.ts';
 import { forwardedRouteOf } from './proxy/forwarded-route.ts';
 
-export interface ConsoleService {
+export interface Gateway {
   readonly http: HttpHandler;
   readonly routeOf: RouteFinder;
   /** Sends a request of the service itself to each reachable backend, in all clusters. Never rejects. */
@@ -31,7 +31,7 @@ const IN_CLUSTER = /^\/clusters\/([^/]+)(.*)$/s;
 const SIGN_IN = /^\/auth\/[\w-]+$/;
 
 /** Resolves when each backend was checked once, healthy or not. Rejects with AppError `invalid` for an invalid URL. */
-export async function startConsoleService(parts: ConsoleParts): Promise<ConsoleService> {
+export async function startGateway(parts: GatewayParts): Promise<Gateway> {
   parts.meter.declare(consoleMetrics);
   const clusters = clustersOf(parts);
   const pools = clusters.flatMap(({ alertmanager, scheduler }) => [alertmanager, scheduler]);

@@ -1,4 +1,4 @@
-/** Runs the console service in virtual time, on a network whose servers the test controls. */
+/** Runs the gateway in virtual time, on a network whose servers the test controls. */
 import { VirtualThread, VirtualWorld } from '@tocsin/cluster-core/testing';
 import {
   noTracer,
@@ -16,7 +16,7 @@ import {
 import { captureLogger, captureMeter, type CaptureMeter } from '@tocsin/kernel/testing';
 import { encodeUtf8 } from '@tocsin/wire';
 import { json } from '../answers.ts';
-import { startConsoleService, type ConsoleService } from '../console-service.ts';
+import { startGateway, type Gateway } from '../gateway.ts';
 
 export class TestServer {
   /** A server that is `hung` accepts connections but answers nothing. */
@@ -74,7 +74,7 @@ function parsed(target: string): Pick<HttpRequest, 'path' | 'query'> {
   };
 }
 
-export class TestConsole {
+export class TestGateway {
   readonly world: VirtualWorld;
   readonly timers: Timers;
   readonly meter: CaptureMeter = captureMeter();
@@ -82,16 +82,16 @@ export class TestConsole {
   /** The addresses behind each DNS name. */
   readonly names: Map<string, readonly string[]> = new Map();
   readonly #servers = new Map<string, TestServer>();
-  #service: ConsoleService | undefined;
+  #service: Gateway | undefined;
 
   /** `turn` is one turn of `setImmediate`. */
   constructor(turn: () => Promise<void>) {
     this.world = new VirtualWorld({ seed: 1, turn });
-    this.timers = new VirtualThread(this.world, 'console').timers;
+    this.timers = new VirtualThread(this.world, 'gateway').timers;
   }
 
-  get service(): ConsoleService {
-    if (this.#service === undefined) throw new Error('the console service was not started');
+  get service(): Gateway {
+    if (this.#service === undefined) throw new Error('the gateway was not started');
     return this.#service;
   }
 
@@ -104,7 +104,7 @@ export class TestConsole {
   async start(alertmanagerUrls: readonly string[], schedulerUrls: readonly string[] = []): Promise<void> {
     const page = '<script id="data" type="application/json"></script>';
     this.#service = await this.settled(
-      startConsoleService({
+      startGateway({
         alertmanagerUrls,
         schedulerUrls,
         version: '1.0',

@@ -4,12 +4,12 @@ import { captureLogger, grantOf } from '@tocsin/kernel/testing';
 import { base64Of, decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { json, textOf } from './answers.ts';
-import { TestConsole, type TestServer } from './testing/test-console.ts';
+import { TestGateway, type TestServer } from './testing/test-gateway.ts';
 
-let front: TestConsole;
+let front: TestGateway;
 let a: TestServer, b: TestServer, c: TestServer;
 beforeEach(() => {
-  front = new TestConsole(turn);
+  front = new TestGateway(turn);
   [a, b, c] = [front.server('a'), front.server('b'), front.server('c')];
 });
 const THREE = ['http://a:1', 'http://b:1', 'http://c:1'];
@@ -22,7 +22,7 @@ async function readers(headers = {}): Promise<string> {
   return names.map(String).sort().join('');
 }
 const received = (): number[] => [a, b, c].map((server) => server.received.length);
-const postAlerts = (text = '[]'): ReturnType<TestConsole['request']> =>
+const postAlerts = (text = '[]'): ReturnType<TestGateway['request']> =>
   front.request('POST', '/api/v2/alerts', { body: encodeUtf8(text) });
 
 describe('reads', () => {
@@ -249,7 +249,7 @@ describe('a write', () => {
   });
 });
 
-describe('the console service', () => {
+describe('the gateway', () => {
   it('redirects the addresses of Grafana within their cluster, without the help of a backend', async () => {
     await front.start(['eu=http://a:1', 'us=http://b:1'], ['us=http://c:1']);
     for (const [old, now] of Object.entries({

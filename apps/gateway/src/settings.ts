@@ -24,7 +24,7 @@ const own = {
     type: 'path',
     flag: 'cluster.secret-file',
     default: '',
-    doc: 'File with the secret that all services share. The console service signs the identity of each caller with it. Without it, the backends treat every caller as anonymous.',
+    doc: 'File with the secret that all services share. The gateway signs the identity of each caller with it. Without it, the backends treat every caller as anonymous.',
   },
   webListenAddress: {
     type: 'address',
@@ -53,7 +53,7 @@ const own = {
   },
 } as const;
 
-/** All settings of the console service. */
+/** All settings of the gateway. */
 export const settings: typeof own & typeof accessSettings & typeof logSettings = {
   ...own,
   ...accessSettings,
