@@ -6,7 +6,7 @@ import type { SourceSettings } from '@tocsin/scheduler-service';
 import { sampleIni, settingsReference } from '@tocsin/settings';
 import type { SettingsTable } from '@tocsin/settings';
 import { httpStatusOf } from '@tocsin/transport';
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { format, resolveConfig } from 'prettier';
@@ -321,7 +321,10 @@ function shownDefault(kind: string, value: unknown): string {
 }
 
 async function writeIntegrations(): Promise<void> {
-  for (const [name, text] of integrationPages())
+  const pages = new Map(integrationPages());
+  for (const name of readdirSync(join(out, 'integrations')))
+    if (!pages.has(name)) rmSync(join(out, 'integrations', name));
+  for (const [name, text] of pages)
     await writePage(`integrations/${name}`, 'libs/receivers/src/integrations', text);
 }
 

@@ -48,7 +48,7 @@ spec:
               app.kubernetes.io/name: tocsin
               app.kubernetes.io/instance: "tocsin"
             matchExpressions:
-              - { key: app.kubernetes.io/component, operator: In, values: [console, test, prometheus] }
+              - { key: app.kubernetes.io/component, operator: In, values: [gateway, test, prometheus] }
         - namespaceSelector: {}
 ---
 # Source: tocsin/templates/network-policies.yaml
@@ -162,7 +162,7 @@ spec:
               app.kubernetes.io/name: tocsin
               app.kubernetes.io/instance: "tocsin"
             matchExpressions:
-              - { key: app.kubernetes.io/component, operator: In, values: [console, prometheus] }
+              - { key: app.kubernetes.io/component, operator: In, values: [gateway, prometheus] }
         - namespaceSelector: {}
 ---
 # Source: tocsin/templates/workloads.yaml
@@ -251,7 +251,7 @@ spec:
   selector:
     app.kubernetes.io/name: tocsin
     app.kubernetes.io/instance: "tocsin"
-    tocsin/program: console
+    tocsin/program: gateway
   ports:
     - { name: http, port: 9093 }
 ---
@@ -367,7 +367,7 @@ spec:
         app.kubernetes.io/component: gateway
         app.kubernetes.io/instance: tocsin
         app.kubernetes.io/name: tocsin
-        tocsin/program: console
+        tocsin/program: gateway
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false

@@ -38,7 +38,7 @@ export interface ChannelEntry {
   readonly bytes: Uint8Array;
 }
 
-/** Splits the length-delimited entries of a channel. `libs/alerting` has the codecs of `nfl` and `sil`. */
+/** Splits the length-delimited entries of a channel. `libs/shared/contracts` has the codecs of `nfl` and `sil`. */
 export interface ChannelCodec {
   /** Throws AppError `invalid` if any entry is invalid. None of them is used then. */
   split(blob: Uint8Array): readonly ChannelEntry[];

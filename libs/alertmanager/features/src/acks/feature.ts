@@ -1,6 +1,6 @@
 /**
  * People acknowledge alerts to say that they are working on them. That stops repeats (`holdsRepeat`) and escalations.
- * `alerting/acks` contains the pure rules.
+ * `ack.ts` and `ack-token.ts` contain the pure rules.
  */
 import { isEpisodeOver, type TenantAlertmanager } from '@tocsin/alertmanager-core';
 import { deleteAck, getAcks, postAck } from '@tocsin/api';

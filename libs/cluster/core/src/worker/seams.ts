@@ -1,6 +1,6 @@
 /**
  * What the gossip core needs from the thread it runs in, in addition to the seams of the kernel.
- * `libs/shared/transport` provides sockets and shared memory, the simulator virtual ones.
+ * `libs/cluster/adapters` provides sockets and shared memory, the simulator virtual ones.
  */
 import type { Clock, HostPort, Logger, MonoMs, PacketLink, Random, StreamLink, Timers } from '@tocsin/kernel';
 import type { OnRefused } from '../memberlist/refusals.ts';

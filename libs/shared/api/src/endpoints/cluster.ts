@@ -1,4 +1,4 @@
-/** The cluster as a replica sees it. The checks of `tocsin doctor` in `libs/cluster/core` work on these reports. */
+/** The cluster as a replica sees it. The checks of `tocsin doctor` in `libs/doctor` work on these reports. */
 import * as v from 'valibot';
 import type { Endpoint, TypeOf } from '../endpoint.ts';
 import { flagOr, missingReplicas, optionalReplicas, reading } from '../parameters.ts';
