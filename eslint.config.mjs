@@ -1,48 +1,15 @@
-// ESLint does one job here: who may import whom (docs: the layers). Every other rule is oxlint's
-// (.oxlintrc.json). Tests are left out: they may use what they need; the house test in tools/tidy reads them.
+// ESLint does one job here: who may import whom. Each package has two tags, a scope for its product and a layer, and
+// tools/boundaries.json lists what each tag may import. Tests are checked by tools/tidy. Every other rule is oxlint's.
+import { readFileSync } from 'node:fs';
 import nx from '@nx/eslint-plugin';
 import parser from '@typescript-eslint/parser';
 
-const below = {
-  kernel: ['layer:kernel'],
-  contract: ['layer:kernel', 'layer:contract'],
-  domain: ['layer:kernel', 'layer:domain', 'layer:endpoint'],
-  endpoint: ['layer:kernel'],
-  client: ['layer:kernel', 'layer:domain'],
-  service: ['layer:kernel', 'layer:contract', 'layer:domain', 'layer:endpoint', 'layer:client'],
-  api: ['layer:kernel', 'layer:contract', 'layer:domain', 'layer:endpoint', 'layer:service', 'layer:api'],
-  // From the layer `api`, code for the browser imports only types.
-  browser: ['layer:kernel', 'layer:domain', 'layer:endpoint', 'layer:api', 'layer:browser'],
-  adapter: ['layer:kernel', 'layer:contract', 'layer:domain', 'layer:service', 'layer:adapter'],
-  app: [
-    'layer:kernel',
-    'layer:contract',
-    'layer:domain',
-    'layer:endpoint',
-    'layer:client',
-    'layer:service',
-    'layer:api',
-    // The command line prints the first screen with the pure functions of the console.
-    'layer:browser',
-    'layer:adapter',
-  ],
-  test: [
-    'layer:kernel',
-    'layer:contract',
-    'layer:domain',
-    'layer:endpoint',
-    'layer:client',
-    'layer:service',
-    'layer:api',
-    'layer:browser',
-    'layer:adapter',
-    'layer:test',
-  ],
-};
+const boundaries = JSON.parse(readFileSync(new URL('tools/boundaries.json', import.meta.url), 'utf8'));
 
 // What code may use that has to run in the simulator, and in a browser.
 const packages = {
-  kernel: ['@noble/hashes', '@noble/hashes/*', '@bufbuild/protobuf', '@bufbuild/protobuf/*'],
+  kernel: ['@noble/hashes', '@noble/hashes/*'],
+  contract: ['@bufbuild/protobuf', '@bufbuild/protobuf/*'],
   domain: ['re2js', '@prometheus-io/lezer-promql'],
   endpoint: ['valibot', '@valibot/to-json-schema'],
   client: [],
@@ -64,11 +31,13 @@ export default [
           enforceBuildableLibDependency: true,
           banTransitiveDependencies: true,
           allow: [],
-          depConstraints: Object.entries(below).map(([layer, onlyDependOnLibsWithTags]) => ({
-            sourceTag: `layer:${layer}`,
-            onlyDependOnLibsWithTags,
-            ...(packages[layer] && { allowedExternalImports: packages[layer] }),
-          })),
+          depConstraints: Object.entries(boundaries).flatMap(([kind, table]) =>
+            Object.entries(table).map(([name, allowed]) => ({
+              sourceTag: `${kind}:${name}`,
+              onlyDependOnLibsWithTags: allowed.map((each) => `${kind}:${each}`),
+              ...(kind === 'layer' && packages[name] && { allowedExternalImports: packages[name] }),
+            })),
+          ),
         },
       ],
     },

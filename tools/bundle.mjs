@@ -85,6 +85,10 @@ for (const file of [main, ...chunks.map(({ path }) => path)])
   writeFileSync(file, readFileSync(file, 'utf8').replaceAll(/[\u0080-\uffff]/g, escaped));
 
 const sources = Object.values(bundled.metafile.outputs).flatMap((output) => Object.keys(output.inputs));
+const ofTests = sources.filter(
+  (path) => !path.includes('node_modules') && /\btesting\/|\.test\.ts$/.test(path),
+);
+if (ofTests.length > 0) throw new Error(`The bundle contains support for tests: ${ofTests.join(', ')}`);
 
 // Every alertmanager serves the console, and so does the gateway.
 if (app === 'alertmanager' || app === 'gateway') {

@@ -10,49 +10,16 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 
-const layers = [
+export const rootDir: string = join(dirname(fileURLToPath(import.meta.url)), '../..');
+
+/** Lists for each tag of a package the tags of those that it may import. */
+export const mayImport = JSON.parse(readFileSync(join(rootDir, 'tools/boundaries.json'), 'utf8')) as Readonly<
+  Record<'scope' | 'layer', Readonly<Record<string, readonly string[]>>>
+>;
+/** Run in the simulator under virtual time, and partly in a browser. */
+export const pureLayers: ReadonlySet<string> = new Set([
   'kernel',
   'contract',
-  'domain',
-  'endpoint',
-  'client',
-  'service',
-  'api',
-  'browser',
-  'adapter',
-  'app',
-  'test',
-] as const;
-type Layer = (typeof layers)[number];
-
-/** Lower may never import higher; services and apps never each other. */
-export const mayImport: Readonly<Record<Layer, readonly Layer[]>> = {
-  kernel: ['kernel'],
-  contract: ['kernel', 'contract'],
-  domain: ['kernel', 'domain', 'endpoint'],
-  endpoint: ['kernel'],
-  client: ['kernel', 'domain'],
-  service: ['kernel', 'contract', 'domain', 'endpoint', 'client'],
-  api: ['kernel', 'contract', 'domain', 'endpoint', 'service', 'api'],
-  browser: ['kernel', 'domain', 'endpoint', 'api', 'browser'],
-  adapter: ['kernel', 'contract', 'domain', 'service', 'adapter'],
-  app: ['kernel', 'contract', 'domain', 'endpoint', 'client', 'service', 'api', 'browser', 'adapter'],
-  test: [
-    'kernel',
-    'contract',
-    'domain',
-    'endpoint',
-    'client',
-    'service',
-    'api',
-    'browser',
-    'adapter',
-    'test',
-  ],
-};
-/** Run in the simulator under virtual time, and partly in a browser. */
-export const pureLayers: ReadonlySet<Layer> = new Set<Layer>([
-  'kernel',
   'domain',
   'endpoint',
   'client',
@@ -64,7 +31,9 @@ export interface Package {
   readonly name: string;
   /** `libs/shared/kernel` */
   readonly root: string;
-  readonly layer: Layer;
+  /** This is the product that the package belongs to. */
+  readonly scope: string;
+  readonly layer: string;
   /** npm packages, ours left out. */
   readonly dependencies: readonly string[];
   /** The source files that others can import, each with its name, such as `@tocsin/transport/testing`. */
@@ -87,8 +56,6 @@ export interface Finding {
   readonly where: string;
   readonly what: string;
 }
-
-export const rootDir: string = join(dirname(fileURLToPath(import.meta.url)), '../..');
 
 const textFiles =
   /\.(?:ts|tsx|mjs|js|jsonl?|md|ya?ml|proto|pml|sh|ini|conf|txt|html|css|tf|tmpl|toml)$|(?:^|\/)(?:\.[a-z.]+|run|LICENSE|Dockerfile)$/;
@@ -127,13 +94,19 @@ export function packagesOf(files: readonly SourceFile[]): readonly Package[] {
     .map(({ path, text }): Package => {
       const manifest = JSON.parse(text) as Manifest;
       const root = dirname(path);
-      const layer = layers.find((each) => manifest.nx?.tags?.includes(`layer:${each}`) === true);
-      if (layer === undefined) throw new Error(`${path}: has no layer tag`);
+      const tagOf = (kind: keyof typeof mayImport): string => {
+        const name = Object.keys(mayImport[kind]).find((each) =>
+          manifest.nx?.tags?.includes(`${kind}:${each}`),
+        );
+        if (name === undefined) throw new Error(`${path}: has no ${kind} tag`);
+        return name;
+      };
       const dependencies = Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies });
       return {
         name: manifest.name,
         root,
-        layer,
+        scope: tagOf('scope'),
+        layer: tagOf('layer'),
         dependencies: dependencies.filter((name) => !name.startsWith('@tocsin/')),
         exports: Object.entries(manifest.exports ?? {}).flatMap(([subpath, entry]) =>
           sourceOf(root, entry).map((source) => ({ specifier: join(manifest.name, subpath), path: source })),

@@ -16,7 +16,33 @@ export function layerFindings(house: House): readonly Finding[] {
   );
 }
 
-/** Code of packages; tests may use what they need. */
+/** A product imports no other one, not even in its tests. A test that needs two of them belongs in `tests/`. */
+export function scopeFindings(house: House): readonly Finding[] {
+  const byName = new Map(house.packages.map((each) => [each.name, each]));
+  return house.files
+    .filter(({ path }) => isCode(path))
+    .flatMap((file) => {
+      const own = packageOf(house, file.path);
+      return importsOf(file).flatMap(({ specifier, line }) => {
+        const other = /^\..*\.tsx?$/.test(specifier)
+          ? packageOf(house, join(dirname(file.path), specifier))
+          : byName.get(packageNameOf(specifier));
+        return own === undefined ||
+          other === undefined ||
+          other === own ||
+          mayImport.scope[own.scope]?.includes(other.scope)
+          ? []
+          : [
+              {
+                where: `${file.path}:${line}`,
+                what: `${own.scope} must not import ${other.name} of ${other.scope}`,
+              },
+            ];
+      });
+    });
+}
+
+/** Code of packages; tests may use any layer. */
 function sources(house: House): readonly (readonly [SourceFile, Package])[] {
   return house.files.flatMap((file) => {
     const own = packageOf(house, file.path);
@@ -34,7 +60,8 @@ function importSin(
   if (specifier.startsWith('.')) {
     const target = join(dirname(file.path), specifier);
     const isInside =
-      target.startsWith(`${own.root}/`) || (own.layer === 'test' && packageOf(house, target) === undefined);
+      target.startsWith(`${own.root}/`) ||
+      (own.layer === 'test' && (packageOf(house, target)?.layer ?? 'test') === 'test');
     return isInside
       ? undefined
       : `imports ${specifier}, which is outside its package; import the package by name`;
@@ -42,13 +69,7 @@ function importSin(
   const name = packageNameOf(specifier);
   const other = byName.get(name);
   if (other !== undefined) {
-    if (
-      own.layer === 'domain' &&
-      other.layer === 'endpoint' &&
-      /^import (?!type )[^;]*'@tocsin\/api'/m.test(file.text)
-    )
-      return `layer domain may only import types from ${other.name}; write "import type"`;
-    if (other === own || mayImport[own.layer].includes(other.layer)) return undefined;
+    if (other === own || mayImport.layer[own.layer]?.includes(other.layer)) return undefined;
     return `layer ${own.layer} must not import ${other.name} of layer ${other.layer}`;
   }
   if (specifier.startsWith('node:') || builtins.has(specifier)) {

@@ -16,7 +16,7 @@ import {
 } from './documents.ts';
 import { featureFindings, FEATURES_ROOT } from './features.ts';
 import { packagesOf, readHouse, rootDir, type Finding, type House } from './house.ts';
-import { dependencyFindings, layerFindings } from './layers.ts';
+import { dependencyFindings, layerFindings, scopeFindings } from './layers.ts';
 import { purityFindings } from './purity.ts';
 import { sizeFindings } from './size.ts';
 
@@ -36,6 +36,16 @@ function registryHosts(): readonly string[] {
 describe('this repository', () => {
   it('imports downwards only, and nothing that a package does not declare', () =>
     expect(show(layerFindings(house))).toEqual([]));
+  it('keeps the products apart', () => expect(show(scopeFindings(house))).toEqual([]));
+  it('tests the core of the alertmanager without its features', () =>
+    expect(
+      house.files
+        .filter(
+          ({ path, text }) =>
+            path.startsWith('libs/alertmanager/core/') && text.includes("'@tocsin/alertmanager-features"),
+        )
+        .map(({ path }) => path),
+    ).toEqual([]));
   it('has no circle of imports with more than five files', () =>
     expect(show(circleFindings(house))).toEqual([]));
   it('keeps the features of the alertmanager apart', () => expect(show(featureFindings(house))).toEqual([]));
@@ -63,10 +73,11 @@ describe('this repository', () => {
   it('gives a reason for each dependency', () => expect(show(dependencyPageFindings(house))).toEqual([]));
 });
 
-/** A house of three packages with the given files besides. */
+/** A house of a few packages with the given files besides. */
 function plant(files: Readonly<Record<string, string>>): House {
   const manifest = (
     name: string,
+    scope: string,
     layer: string,
     dependencies: Readonly<Record<string, string>> = {},
   ): string =>
@@ -74,12 +85,14 @@ function plant(files: Readonly<Record<string, string>>): House {
       name,
       dependencies,
       exports: { '.': { '@tocsin/source': './src/index.ts' } },
-      nx: { tags: [`layer:${layer}`] },
+      nx: { tags: [`scope:${scope}`, `layer:${layer}`] },
     });
   const all = Object.entries({
-    'libs/shared/model/package.json': manifest('@tocsin/model', 'domain', { re2js: '1' }),
-    'libs/shared/runtime/package.json': manifest('@tocsin/runtime', 'adapter'),
-    'libs/scheduler/service/package.json': manifest('@tocsin/scheduler-service', 'service'),
+    'libs/shared/model/package.json': manifest('@tocsin/model', 'shared', 'domain', { re2js: '1' }),
+    'libs/shared/runtime/package.json': manifest('@tocsin/runtime', 'shared', 'adapter'),
+    'libs/scheduler/service/package.json': manifest('@tocsin/scheduler-service', 'scheduler', 'service'),
+    'libs/alertmanager/core/package.json': manifest('@tocsin/alertmanager-core', 'alertmanager', 'service'),
+    'libs/receivers/package.json': manifest('@tocsin/receivers', 'receivers', 'service'),
     'libs/shared/model/src/index.ts': 'export { RE2JS } from "re2js";',
     ...files,
   }).map(([path, text]) => ({ path, text }));
@@ -139,6 +152,17 @@ describe('the rules find what is planted', () => {
     );
   });
 
+  it.each([
+    ['libs/alertmanager/core/src/a.ts', '@tocsin/scheduler-service', 1],
+    ['libs/scheduler/service/src/a.test.ts', '@tocsin/alertmanager-core', 1],
+    ['libs/receivers/src/a.ts', '@tocsin/alertmanager-core', 1],
+    ['libs/shared/runtime/src/a.ts', '@tocsin/receivers', 1],
+    ['libs/alertmanager/core/src/a.ts', '@tocsin/receivers', 0],
+    ['libs/scheduler/service/src/a.ts', '@tocsin/model', 0],
+  ])('products: if %s imports %s, there are %i findings', (path, name, findings) => {
+    expect(scopeFindings(plant({ [path]: `import '${name}';` }))).toHaveLength(findings);
+  });
+
   it('layers: what is allowed is not found', () => {
     expect(
       layerFindings(
@@ -189,7 +213,7 @@ describe('the rules find what is planted', () => {
     const manifest = JSON.stringify({
       name: '@tocsin/storage',
       dependencies: { re2js: '1' },
-      nx: { tags: ['layer:adapter'] },
+      nx: { tags: ['scope:shared', 'layer:adapter'] },
     });
     expect(
       dependencyFindings(plant({ 'libs/shared/storage/package.json': manifest })).map(({ what }) => what),
