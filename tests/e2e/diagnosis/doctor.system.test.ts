@@ -1,7 +1,7 @@
 /**
  * Goal: `tocsin doctor` says of real processes and sockets what is so.
  * Method: a healthy cluster with a real Alertmanager in it, then beside it what people mistake for a peer.
- * Faults and their repair are in doctor-repairs.test.ts, and network faults in tests/simulation.
+ * Faults and their repair are in doctor-repairs.system.test.ts, and network faults in tests/simulation.
  */
 import { createServer } from 'node:tls';
 import type { Diagnosis } from '@tocsin/doctor';

@@ -2,7 +2,7 @@
  * @module alertmanager-features/http-api
  *
  * All HTTP requests to an alertmanager: API v2 (`http/v2-routes.ts`), health, reload and Grafana's paths
- * (`http/other-routes.ts`), and the console (`console/`). Paths come without the route prefix.
+ * (`http/other-routes.ts`), and the console (`@tocsin/http-handlers`). Paths come without the route prefix.
  */
 import {
   consoleHandler,

@@ -1,6 +1,6 @@
 /**
  * Converts the `event_recorder` section for the recorder. It was validated and completed with default values
- * when the configuration was loaded (alerting/configuration/event-recorder.ts).
+ * when the configuration was loaded (sections/event-recorder.ts of alertmanager-config).
  */
 import { AppError } from '@tocsin/kernel';
 import { isRecord, parseDuration, type JsonValue } from '@tocsin/settings';
