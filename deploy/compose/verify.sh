@@ -68,8 +68,8 @@ fire() {
     count=$(notified $rule "$1")
     [ "$count" -eq 1 ] || fail "$((count)) notifications of $rule $2; expected 1"
   done
-  curl -fsS "$gateway/api/v2/alerts" | grep -q "\"alarm\":\"$1\"" || fail "the console does not show the alert $2"
-  curl -fsS "$gateway/api/v1/rules" | grep -q AlarmSeenByScheduler || fail "the console does not show the rule $2"
+  curl -fsS "$gateway/api/v2/alerts" | grep -q "\"alarm\":\"$1\"" || fail "the gateway does not show the alert $2"
+  curl -fsS "$gateway/api/v1/rules" | grep -q AlarmSeenByScheduler || fail "the gateway does not show the rule $2"
 }
 
 meet

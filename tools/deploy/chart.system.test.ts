@@ -153,7 +153,7 @@ describe.skipIf(!hasCondaPrograms())('the Helm chart', () => {
     });
   });
 
-  it('runs only schedulers and the console in mode scheduler, and does not report missing alertmanagers', () => {
+  it('runs only schedulers and the gateway in mode scheduler, and does not report missing alertmanagers', () => {
     const objects = render({ ...onlySchedulers, serviceMonitor: on, prometheusRule: on });
     expect(Object.keys(objects).join()).not.toMatch(/alertmanager|receivers/);
     const rules = JSON.stringify(objects['PrometheusRule tocsin']);

@@ -1,8 +1,8 @@
 # docs/operations/kubernetes.md in the repository shows how to use these values.
 
-# full: alertmanagers, receivers, schedulers and the console.
+# full: alertmanagers, receivers, schedulers and the gateway.
 # alertmanager: only alertmanagers, which send notifications and serve the console themselves.
-# scheduler: only schedulers and the console, for alertmanagers that you already run. See externalAlertmanager.
+# scheduler: only schedulers and the gateway, for alertmanagers that you already run. See externalAlertmanager.
 mode: full
 
 # The alertmanagers of mode scheduler.

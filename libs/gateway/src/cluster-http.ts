@@ -1,4 +1,4 @@
-/** All requests for one cluster: the console, the routes that the service answers itself, and the proxy. */
+/** All requests for one cluster: the console, the routes that the gateway answers itself, and the proxy. */
 import { fullPathOf, getMe } from '@tocsin/api';
 import { cleanPath, consoleHandler, fromMimirLayout, meOf } from '@tocsin/http-handlers';
 import {

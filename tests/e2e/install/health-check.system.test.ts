@@ -50,7 +50,7 @@ it('the health check of the image works with a login, TLS, a path prefix and cli
     code: 1,
     output: expect.stringContaining('refused') as string,
   });
-  const refusal = await until('the console answers', async () => {
+  const refusal = await until('the gateway answers', async () => {
     const result = await check(notReady);
     return result.output.includes('timed out') ? undefined : result;
   });

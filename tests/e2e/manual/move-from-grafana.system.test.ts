@@ -81,7 +81,7 @@ it.skipIf(!has('alertmanager') || !has('prometheus'))(
     await follow('Export');
     expect(await follow('Check')).not.toContain('environment variables');
 
-    const [alertmanager, gateway] = blocksUnder(PAGE, 'Start the alertmanager and the console')
+    const [alertmanager, gateway] = blocksUnder(PAGE, 'Start the alertmanager and the gateway')
       .join('')
       .split('\n');
     await terminal.start(
@@ -90,7 +90,7 @@ it.skipIf(!has('alertmanager') || !has('prometheus'))(
     );
     await terminal.start('gateway', `${gateway} --web.listen-address=${front}`);
     await until(
-      'the console is ready',
+      'the gateway is ready',
       async () => (await fetch(`http://${front}/api/v2/status`)).ok || undefined,
     );
     await follow('Keep Tocsin silent');

@@ -61,7 +61,7 @@ This table says how the components differ. Workloads, services and network polic
     {{- if $isFull }}
     - --receivers.address=dns:///{{ $name }}-receivers:9098
     {{- if include "tocsin.path" $ }}
-    # Only the console is below the path of the external URL, so Prometheus keeps its addresses.
+    # Only the gateway is below the path of the external URL, so Prometheus keeps its addresses.
     - --web.route-prefix=/
     {{- end }}
     {{- end }}

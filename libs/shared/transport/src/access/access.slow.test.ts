@@ -148,7 +148,7 @@ describe('a server with a security file', () => {
   });
 });
 
-describe('the identity that the console passes on', () => {
+describe('the identity that the gateway passes on', () => {
   const [secret, next] = [newSecret(), newSecret()];
   const ann = annWith(grantOf('viewer', { team: 'db' }));
   const signed = (
@@ -171,7 +171,7 @@ describe('the identity that the console passes on', () => {
   it('gets its roles from the security file of the backend, if there is one', async () => {
     const server = await start({ secret, security: proxyFrom('127.0.0.1/32') });
     expect(await server.ask(signed(server, annWith(grantOf('admin'))))).toBe('200 oidc ann {team="web"}');
-    // The console connects from a trusted address here, but its client does not.
+    // The gateway connects from a trusted address here, but its client does not.
     expect(await server.ask({ ...signed(server, unnamed('anonymous')), ...ANN })).toMatch(/^401/);
     expect(await server.ask({ [IDENTITY_HEADER]: 'anonymous', ...ANN })).toMatch(/^401/);
   });
@@ -212,7 +212,7 @@ describe('the identity that the console passes on', () => {
       expect(headers['tocsin-process']).toBe(other.access.processId);
   });
 
-  it('is accepted only once, and the console is asked to sign the request again', async () => {
+  it('is accepted only once, and the gateway is asked to sign the request again', async () => {
     const server = await start({ secret });
     const header = signed(server, ann);
     const answers = await Promise.all([server.ask(header), server.ask(header)]);
@@ -243,7 +243,7 @@ describe('the identity that the console passes on', () => {
     expect((await server.send(call.path, header, body)).statusCode).toBe(403);
   });
 
-  it('says that the secret is missing if a local caller of the console may not use an admin API', () => {
+  it('says that the secret is missing if a local caller of the gateway may not use an admin API', () => {
     const signerOf = (key: string): Signer => new Signer([Buffer.from(key)]);
     const call = { ...arrival, body: new Uint8Array(), processIds: [] };
     const refusal = (method: Identity['method'], proxy?: Signer, backend?: Signer): string | undefined => {

@@ -4,12 +4,12 @@
  * Finds out who sent a request, and attaches their grants. Whether these are enough is decided later, when the route
  * is known (`guarded` in the kernel).
  *
- * The first of these names the caller: the console's signed header, a password of `--web.config.file`, a token of the
+ * The first of these names the caller: the gateway's signed header, a password of `--web.config.file`, a token of the
  * security file, the headers of a trusted proxy, a token of the OpenID provider, and a session. A wrong token is
  * refused instead of ignored, so that its owner notices. Everybody else is anonymous, even on loopback, where a proxy
  * may be the one that connects.
  *
- * The grants come from the security file of this service. Only if it has none, those that the console sent are used.
+ * The grants come from the security file of this service. Only if it has none, those that the gateway sent are used.
  *
  * Why: docs/design/security.md
  */
@@ -71,7 +71,7 @@ export interface Arrival extends Caller, Pick<HttpRequest, 'method' | 'path' | '
   readonly lacksPassword: boolean;
 }
 
-/** `password` means that the client should be asked for one, and `misdirected` that the console signed for another process. */
+/** `password` means that the client should be asked for one, and `misdirected` that the gateway signed for another process. */
 type Refusal = AppError | 'password' | 'misdirected';
 
 export interface Admitted extends ForwardedCaller {
@@ -95,7 +95,7 @@ const ANONYMOUS = unnamed('anonymous');
 
 export class Access {
   readonly trail: AuditTrail;
-  /** The console signs identities for this ID. */
+  /** The gateway signs identities for this ID. */
   readonly processId: string = randomUUID();
   readonly #options: AccessOptions;
   readonly #policy: FreshFiles<Policy> | undefined;
@@ -127,7 +127,7 @@ export class Access {
         refusal: decision.refusal,
         isSlowed: this.#recordRefusal({ ...arrival, address }, decision.refusal),
       };
-    // The console itself repeats a read if its connection was closed. After this answer, it signs the request again.
+    // The gateway itself repeats a read if its connection was closed. After this answer, it signs the request again.
     if (!this.#used.use(decision)) return { refusal: 'misdirected', isSlowed: false };
     const { binding, identity } = decision;
     const isStillValid = async (): Promise<boolean> => {
@@ -137,7 +137,7 @@ export class Access {
     return { address, identity, binding, isStillValid };
   }
 
-  /** The console's signature only has to be valid when a request arrives, however long its answer lasts. */
+  /** The gateway's signature only has to be valid when a request arrives, however long its answer lasts. */
   async #decide(
     given: Arrival,
     arrivedAt: WallMs,
@@ -215,7 +215,7 @@ export class Access {
   async #identify(policy: Policy, arrival: Arrival, isFromProxy: boolean): Promise<Identity> {
     const { headers, identity: known } = arrival;
     const found = known.name === '' ? await this.#authenticate(policy, headers, isFromProxy) : known;
-    // A console that sends grants has made these checks, with the name by which people know it.
+    // A gateway that sends grants has made these checks, with the name by which people know it.
     if (known.grants === undefined) {
       const { externalUrl } = this.#options;
       // A page of an attacker has no credentials. Prometheus has, and must not lose alerts over a missing name.
@@ -251,7 +251,7 @@ export class Access {
   #recordRefusal({ address, headers, method, path }: Arrival, refusal: Refusal): boolean {
     // Browsers first try without a password, which is no failure.
     if (refusal === 'password' && !('authorization' in headers)) return false;
-    // The console has not noticed a restart yet, and sends the request again.
+    // The gateway has not noticed a restart yet, and sends the request again.
     if (refusal === 'misdirected') return false;
     const reason = refusal === 'password' ? 'wrong user or password' : refusal.message;
     const source = { address, headers };
@@ -268,7 +268,7 @@ export class Access {
 
 const textOf = (identity: Identity): string => JSON.stringify(plainIdentity(identity));
 
-/** A password that the console has only passed on still counts. The console's own certificate or address does not. */
+/** A password that the gateway has only passed on still counts. The gateway's own certificate or address does not. */
 function behindGateway(arrival: Arrival, { address, identity }: Caller): Arrival {
   const isNamedHere =
     arrival.identity.method === 'password' && !isSignedIn(identity) && identity.grants === undefined;

@@ -1,5 +1,5 @@
 /**
- * The header in which the console's proxy tells a backend who is calling. It is valid for one request, with its
+ * The header in which the gateway tells a backend who is calling. It is valid for one request, with its
  * query, tenant and body, and only at the backend for which it was signed. A backend does not know the name of its
  * cluster, and replicas of two clusters may have equal names, so each process reports a random ID instead.
  *
@@ -82,7 +82,7 @@ export class UsedSignatures {
 }
 
 export const OTHER_REQUEST =
-  'the identity that the console passed on was signed for another query, tenant or body';
+  'the identity that the gateway passed on was signed for another query, tenant or body';
 
 /** Returns the identity as plain data, without compiled matchers. */
 export const plainIdentity = (identity: Identity): object => ({
@@ -131,7 +131,7 @@ export function verifyCaller(
   if (kind === 'anonymous') return { address: '', identity: { ...unnamed('anonymous'), isUnverified: true } };
   throw new AppError(
     'unauthenticated',
-    'cannot verify the identity that the console passed on; all services need the same --cluster.secret-file, and clocks that differ by less than 5 minutes',
+    'cannot verify the identity that the gateway passed on; all services need the same --cluster.secret-file, and clocks that differ by less than 5 minutes',
   );
 }
 

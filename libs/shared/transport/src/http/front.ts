@@ -71,7 +71,7 @@ export interface FrontOptions {
   readonly getConcurrency?: number;
   /** Authenticates requests. If missing, all requests are allowed. */
   readonly security?: WebSecurity;
-  /** Adds the logins and roles of `--security.file`, identities from the console, and the audit trail. */
+  /** Adds the logins and roles of `--security.file`, identities from the gateway, and the audit trail. */
   readonly access?: Access;
   /** Metrics are optional. */
   readonly meter?: Meter;
@@ -564,7 +564,7 @@ const REFUSALS: Readonly<Record<Refusal, RouteResponse>> = {
 
 const MISDIRECTED = plain(
   MISDIRECTED_STATUS,
-  'the identity that the console passed on was signed for another backend\n',
+  'the identity that the gateway passed on was signed for another backend\n',
 );
 const STREAMS_FULL = plain(503, `${EVENT_STREAMS_MAX} event streams are already open; close some of them\n`);
 const tooMany = (what: string): RouteResponse =>
