@@ -66,7 +66,7 @@ export function candidatesFor(part: Part, route: RouteNode): readonly Candidate[
       (value): Candidate => ({
         setting: 'resolve_delay',
         value,
-        action: `Holding ends for ${value}`,
+        action: `Delaying ends for ${value}`,
         drawback: `People learn of an end about ${value} later, and not of flaps within that time.`,
       }),
     ),
