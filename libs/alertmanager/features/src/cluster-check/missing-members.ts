@@ -9,13 +9,15 @@
 import type { RecordTable, ReplicaNames, ReplicatedRecords } from '@tocsin/alertmanager-core';
 import type { MissingMember } from '@tocsin/api';
 import type { ClusterView, Examination, Member } from '@tocsin/cluster-core';
-import { AppError, type Clock, type WallMs } from '@tocsin/kernel';
+import { AppError, type Clock, type MonoMs, type WallMs } from '@tocsin/kernel';
 
 const KEPT_MS = 90 * 24 * 3_600_000;
 /** A replica that was declared dead during a pause has greeted its peers again after this time. */
 const GREETING_MS = 60_000;
 /** A replica whose main thread hangs also says goodbye, but it has been silent for twice as long by then. */
 const SILENT_BEFORE_GOODBYE_MS = 15_000;
+/** A new member publishes its name within this time. Until then, a restarted replica looks like a replacement. */
+const NAMING_MS = 5_000;
 /** Goodbyes have keys of their own, so that a loss that is noticed later does not replace them. */
 const GOODBYE = 'goodbye/';
 
@@ -40,6 +42,7 @@ export class MissingMembers {
   readonly #names: ReplicaNames;
   readonly #records: RecordTable<Loss>;
   #members: readonly Member[] = [];
+  #lastJoinAt: MonoMs = -Infinity;
   /** Members stop answering some seconds before gossip removes them. Their replacement may join in between. */
   #silences: ReadonlyMap<string, Silence> = new Map();
   /** When members stopped being known as Tocsin replicas, by name. */
@@ -57,6 +60,7 @@ export class MissingMembers {
     const now = Math.round(this.#clock.wall());
     const before = this.#members;
     const joined = members.filter((member) => !before.some(({ name }) => name === member.name));
+    if (joined.length > 0) this.#lastJoinAt = this.#clock.mono();
     // A replacement does not count, unless the silent member has become known together with it.
     const counted = [
       ...before.filter(({ isAbsent }) => !isAbsent),
@@ -131,6 +135,7 @@ export class MissingMembers {
   collectGarbage(): void {
     // A member that is about to be removed here may already be missing for a peer.
     if (this.#silences.size > 0) return;
+    if (this.#clock.mono() < this.#lastJoinAt + NAMING_MS) return;
     const missing = new Set(this.list().map(({ name }) => name));
     for (const { name } of this.#stored(false)) if (!missing.has(name)) void this.#records.delete(name);
     for (const member of this.#members) this.#deleteGoodbyes(member, this.#clock.wall() - GREETING_MS);
