@@ -15,7 +15,9 @@ receivers:
         send_resolved: true
         html: ''
         text: text
-        headers: {Subject: '{{ len .Alerts.Firing }} firing'}
+        headers:
+          Subject: '{{ len .Alerts.Firing }} firing'
+          Instances: '{{ range .Alerts }}{{ .Labels.instance }}{{ end }}'
 `;
 
 class Office {
@@ -24,6 +26,8 @@ class Office {
   readonly ann: string[] = [];
   readonly bob: string[] = [];
   readonly messageIdsOfAnn = new Set<string>();
+  /** For each mail to ann, one letter for each of its alerts. */
+  readonly instancesOfAnn: string[] = [];
   /** The reply to bob's address. */
   code = 450;
 
@@ -37,6 +41,7 @@ class Office {
       if (to.includes('ann@x.test')) {
         this.ann.push(header('Subject'));
         this.messageIdsOfAnn.add(header('Message-Id'));
+        this.instancesOfAnn.push(header('Instances'));
       }
       if (to.includes('bob@x.test') && refused.length === 0) this.bob.push(header('Subject'));
       return { code: 250, text: 'ok', refused };
@@ -120,7 +125,10 @@ describe('a mail that reached one of two recipients', () => {
       await office.post('ABCDEFGHIJKLMNO');
       universe.mail = mail;
       await office.cluster.run(3 * MINUTE);
-      // The first mail shows that the server works again, and a digest covers the rest.
-      expect(office.ann).toEqual(['1 firing', '14 firing']);
+      const mails = office.instancesOfAnn;
+      expect([...mails.join('')].toSorted().join('')).toBe('ABCDEFGHIJKLMNO');
+      // Each replica may find out with one mail that the server works again. One digest covers the rest.
+      expect(mails.filter((each) => each.length > 1)).toHaveLength(1);
+      expect(mails.length).toBeLessThanOrEqual(universe.alertmanagers.length + 1);
     }));
 });
