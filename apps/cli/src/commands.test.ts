@@ -33,6 +33,7 @@ describe('a command', () => {
     [['config', 'check', 'broken.yml'], 'unknown command "config check"; did you mean "check-config"?'],
     [['check', 'rules', 'broken.yml'], 'unknown command "check"; did you mean "rules check"?'],
     [['cluster', '-o', 'json', 'shwo'], 'unknown command "cluster shwo"; did you mean "cluster show"?'],
+    [['cell', 'list'], 'tocsin tenant list shows the cells'],
     [['ack', 'DiskFull'], 'ack add [ALERTNAME]'],
     [['doctor', 'http://h'], 'unexpected "http://h"; expected flags only'],
     [['doctor', '--strict', 'false'], 'unexpected "false"; expected flags only'],
