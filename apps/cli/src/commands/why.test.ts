@@ -92,6 +92,21 @@ describe('tocsin why', () => {
     expect(text).not.toMatch(/\dT\d\d:/);
   });
 
+  it('says when an expired alert started and ended, and why, also after a restart', async () => {
+    const alertmanager = await started();
+    const times = { startsAt: alertmanager.time(), endsAt: alertmanager.time(MINUTE) };
+    await alertmanager.post({ labels: { alertname: 'Down' }, generatorURL: 'http://a:9090/', ...times });
+    await alertmanager.run(2 * MINUTE);
+    const why = async (): Promise<string> =>
+      (await ran(['why', '--url', 'http://a', 'Down'], { 'http://a': alertmanager })).text;
+    const [start, end, sent] = [0, MINUTE, 70 * SECOND].map((ms) => local(START + ms));
+    expect.soft(await why()).toContain(`  resolved at ${end}, started at ${start}, fingerprint`);
+    await alertmanager.restart(SECOND);
+    const text = await why();
+    expect.soft(text).toContain(`of its end at ${sent}, before this replica started. It resolved at ${end}.`);
+    expect(text).toContain('has expired without being resolved');
+  });
+
   it('accepts the name of an alert, as the other commands do', async () => {
     const alertmanager = await started();
     await fire(alertmanager);

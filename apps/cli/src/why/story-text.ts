@@ -84,12 +84,13 @@ function alertLines(
   const text = Object.entries(labels)
     .map(([name, value]) => `${name}=${JSON.stringify(value)}`)
     .join(', ');
-  const since = startsAt === null ? '' : ` since ${localTime(clock, Date.parse(startsAt))}`;
-  const end =
-    state !== 'resolved' || endsAt === null ? '' : `, resolved ${localTime(clock, Date.parse(endsAt))}`;
+  const at = (words: string, time: string | null): string =>
+    time === null ? '' : `${words} ${localTime(clock, Date.parse(time))}`;
+  const times =
+    state === 'resolved' ? at(' at', endsAt) + at(', started at', startsAt) : at(' since', startsAt);
   return [
     `Alert {${text}}`,
-    `  ${state === 'unknown' ? 'not known' : state}${since}${end}, fingerprint ${fingerprint}`,
+    `  ${state === 'unknown' ? 'not known' : state}${times}, fingerprint ${fingerprint}`,
     ...(source !== null ? [`  comes from ${source}`] : []),
   ];
 }

@@ -224,13 +224,13 @@ function answerEnd({ tenant, alert, events, receiver, integration }: Case, entry
   const origin = tenant.log.originOf(entry);
   const who =
     origin === undefined
-      ? 'by this replica'
+      ? ' by this replica'
       : origin.isRestored
-        ? 'before this replica started'
-        : `by ${origin.by === '' ? 'another replica' : `replica ${origin.by}`}`;
-  const end = `at ${iso(msOf(entry.at))} ${who} that it resolved at ${ended}`;
+        ? ', before this replica started'
+        : ` by ${origin.by === '' ? 'another replica' : `replica ${origin.by}`}`;
+  const end = `of its end at ${iso(msOf(entry.at))}${who}. It resolved at ${ended}`;
   return {
     verdict: 'notified',
-    text: fired === undefined ? `Notified ${named(receiver)} ${end}.` : `${fired}; then notified ${end}.`,
+    text: fired === undefined ? `Notified ${named(receiver)} ${end}.` : `${fired}; notified ${end}.`,
   };
 }

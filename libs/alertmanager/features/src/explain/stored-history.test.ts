@@ -179,7 +179,7 @@ describe('a replica that sends nothing', () => {
   );
 
   it.each([
-    [true, 'notified', /; (notified of its end|then notified) at/],
+    [true, 'notified', /; notified of its end at/],
     [false, 'not-wanted', /not sent because send_resolved is false/],
   ])('does not show the end as the notification, with send_resolved: %s', async (sends, verdict, words) => {
     const [one, two] = [new FakeCluster(), new FakeCluster({ position: 1 })];

@@ -225,8 +225,10 @@ function senderWords(context: ExplainContext): readonly string[] {
   const sender = silentSenderOf(context);
   const cause = sender && `its sender ${sender.origin} has been silent since ${sender.since}`;
   if (isResolvedAt(alert, now)) {
-    // A sender may have resolved a restored alert while this replica was down.
-    const isUnknown = cause === undefined && tenant.alerts.restored.of(alert) !== undefined;
+    // A sender may have resolved a restored alert while this replica was down, unless it had ended before.
+    const { restored } = tenant.alerts.restored.of(alert) ?? {};
+    const isUnknown =
+      cause === undefined && restored !== undefined && !(restored.isOver && restored.alert === alert);
     if (isUnknown || alert.generatorUrl === '' || isEndedBySender(alert)) return [];
     return [
       `The alert has expired without being resolved, because ${cause ?? 'its sender has stopped repeating it'}.`,
