@@ -235,6 +235,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   },
   'a sender is silent': {
     series: {
+      ...finding('heartbeat'),
       'tocsin_sender_silent_since_timestamp_seconds a0,a1 sender="http://prometheus:9090"': (isBroken) =>
         isBroken ? 1 : 'stale',
     },

@@ -225,11 +225,17 @@ async function writeCommands(): Promise<void> {
 async function writeChecks(): Promise<void> {
   const source = 'libs/doctor/src/checks.ts';
   const { checks } = (await load(source)) as {
-    readonly checks: Readonly<Record<string, { readonly severity: string; readonly fix: string }>>;
+    readonly checks: Readonly<
+      Record<
+        string,
+        { readonly severity: string; readonly fix: string; readonly warning?: { readonly fix: string } }
+      >
+    >;
   };
-  const rows = Object.entries(checks).map(
-    ([check, { severity, fix }]) => `| \`${check}\` | ${severity} | ${cell(fix)} |`,
-  );
+  const rows = Object.entries(checks).flatMap(([check, { severity, fix, warning }]) => [
+    `| \`${check}\` | ${severity} | ${cell(fix)} |`,
+    ...(warning === undefined ? [] : [`| \`${check}\` | warning | ${cell(warning.fix)} |`]),
+  ]);
   const lines = [
     '# Checks of the cluster',
     '',

@@ -51,6 +51,8 @@ interface Check {
   readonly isTransient?: true | 'by-address';
   /** The check compares the replicas of all cells. The others look at one cell at a time. */
   readonly isAcrossCells?: true;
+  /** While this finds something, it takes the place of a notice. `TocsinClusterCheckFailing` still ignores the check. */
+  readonly warning?: Pick<Check, 'fix' | 'detect'>;
   detect(scene: Scene): readonly string[];
 }
 
@@ -310,6 +312,10 @@ export const checks: Readonly<Record<CheckName, Check>> = {
       ofTenants(scene, ({ withoutHeartbeat }) =>
         withoutHeartbeat?.map((origin) => `no heartbeat comes from ${origin}`),
       ),
+    warning: {
+      fix: 'Start the silent sender. If it runs, look in its log for errors when it evaluates rules or sends alerts. Until then, new problems may go unnoticed, and its alerts are kept firing for at most an hour; tocsin problems lists them. A sender that you have removed is forgotten after that hour.',
+      detect: (scene) => ofTenants(scene, ({ silentSenders }) => silentSenders),
+    },
   },
   'alert-exchange': {
     severity: 'notice',
@@ -374,7 +380,10 @@ export function findingsOf(observations: Observations): readonly Finding[] {
   const ofCells = observationsByCell(observations).map((cell) =>
     detectAll(cell === observations ? whole : new Scene(cell), whole),
   );
-  return Object.entries(checks).flatMap(([check, { severity, fix }]) => {
+  return Object.entries(checks).flatMap(([check, { severity, fix, warning }]): Finding[] => {
+    const warned = warning?.detect(whole) ?? [];
+    if (warning !== undefined && warned.length > 0)
+      return [{ check, severity: 'warning', seen: shortened(warned), fix: warning.fix }];
     const seen = unique(ofCells.flatMap((lines) => lines.get(check) ?? []));
     return seen.length === 0 ? [] : [{ check, severity, seen: shortened(seen), fix }];
   });

@@ -3,7 +3,7 @@
  *
  * Method: complete alertmanagers in the virtual world, and a sender with the default timings of Prometheus.
  */
-import type { Explanation, ProblemPage } from '@tocsin/api';
+import type { Explanation, ProblemPage, ShownCluster } from '@tocsin/api';
 import { expect, it } from 'vitest';
 import { withCluster, type TestCluster } from './world/test-cluster.ts';
 import { configurationWith } from './world/universe.ts';
@@ -181,6 +181,29 @@ it('keeps the alerts of a sender that stays dead for an hour, and says so', () =
     expect([notified(cluster), await silentOn(cluster, 0)]).toEqual(['firing,resolved', undefined]);
     expect(silentSinceMetric(cluster)).toBe(0);
   }));
+
+it.each([0, 1])(
+  'warns of a silent sender in the checks and the log, beside %i without a heartbeat',
+  (others) =>
+    alone(async (cluster, prometheus) => {
+      const findings = async (): Promise<ShownCluster['findings']> =>
+        ((await cluster.answer(cluster.at(0).get('/api/v2/tocsin/cluster'))) as ShownCluster).findings;
+      if (others > 0)
+        Object.assign(new Prometheus(cluster, 'http://b'), {
+          rules: { Other: 0 },
+          targets: () => [0],
+        }).start();
+      const since = new Date(cluster.now - 10_000).toISOString().slice(0, 19);
+      await outage(cluster, prometheus, 6);
+      const seen = [expect.stringMatching(`${ORIGIN} has been silent since ${since}.*; 1 alert kept firing`)];
+      expect(await findings()).toMatchObject([{ check: 'heartbeat', severity: 'warning', seen }]);
+      await cluster.run(2 * MINUTE);
+      expect(await findings()).toMatchObject(others > 0 ? [{ severity: 'notice' }] : []);
+      expect(cluster.universe.trace.lines.map(({ text }) => text).join('\n')).toMatch(
+        /WARN Cluster check found a problem.*has been silent/,
+      );
+    }),
+);
 
 it.each([ORIGIN, 'http://prometheus-7d9f:9090'])(
   'resolves an alert that is not back 15 minutes after its sender has returned as %s',

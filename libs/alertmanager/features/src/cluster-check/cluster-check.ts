@@ -9,12 +9,14 @@ import {
   unreadableFiles,
   type AlertmanagerCore,
   type TenantAlertmanager,
+  fateOf,
   originOf,
 } from '@tocsin/alertmanager-core';
 import type { ReplicaDetails, MemberReport } from '@tocsin/api';
 import type { Examination } from '@tocsin/cluster-core';
 import {
   checkNames,
+  counted,
   findingsOf,
   lastingLines,
   type CheckName,
@@ -32,7 +34,7 @@ import {
   type Cancel,
   type MonoMs,
 } from '@tocsin/kernel';
-import { isResolvedAt, msOf, type Tenant } from '@tocsin/model';
+import { iso, isResolvedAt, msOf, type Tenant } from '@tocsin/model';
 import { compareUtf8, encodeUtf8, fnv1a64Hex } from '@tocsin/wire';
 import type { CellReporter } from '../cells/index.ts';
 import { AlertComparison } from './alert-comparison.ts';
@@ -99,7 +101,7 @@ export class ClusterCheck {
   /** The findings of the last check. One is reported only if two checks in a row have it. */
   #last: readonly Finding[] = [];
   #lastAt: MonoMs = -Infinity;
-  #reported: ReadonlySet<CheckName> = new Set();
+  #reported: ReadonlyMap<CheckName, Finding['severity']> = new Map();
 
   constructor(core: AlertmanagerCore, missingMembers: MissingMembers, cells: CellReporter | undefined) {
     this.#core = core;
@@ -261,20 +263,30 @@ export class ClusterCheck {
     for (const { name, running } of this.#tenants()) {
       const pairs = new ReplicaLabels();
       const origins = new Set<string | undefined>();
+      const silent = new Map(
+        running?.senders.silent(now).map((sender) => [sender.origin, { sender, kept: 0 }]),
+      );
       for (const copy of running?.alerts.peers.copies() ?? []) {
         const { alert } = copy;
         const { labels, startsAt, endsAt } = alert;
         digest.add({ fingerprint: labels.fingerprint, startsAtMs: msOf(startsAt), endsAtMs: msOf(endsAt) });
         if (!isResolvedAt(alert, now)) {
           pairs.add(alert);
-          origins.add(originOf(alert));
+          const origin = originOf(alert);
+          origins.add(origin);
+          const row = silent.get(origin ?? '');
+          if (row !== undefined && fateOf(row.sender, alert, now) === 'kept') row.kept++;
           isProvisional ||= running?.alerts.peers.isGuess(copy) === true;
         }
         if (++added % ALERTS_AT_ONCE === 0) await nextSlice(timers, 'repair');
       }
       for (const { origin } of running?.senders.all(now) ?? []) origins.delete(origin);
       const withoutHeartbeat = [...origins].filter((origin) => origin !== undefined);
-      inAlerts.set(name, { replicaLabels: pairs.lines, withoutHeartbeat });
+      const silentSenders = [...silent].map(
+        ([origin, { kept, sender }]) =>
+          `${origin} has been silent since ${iso(sender.receivedAt)}; ${counted(kept, 'alert')} kept firing`,
+      );
+      inAlerts.set(name, { replicaLabels: pairs.lines, withoutHeartbeat, silentSenders });
     }
     this.#inAlerts = inAlerts;
     this.#counted = { at, value: { ...digest.value, ...(isProvisional && { isProvisional }) } };
@@ -420,19 +432,21 @@ export class ClusterCheck {
     // Checks that have waited for the same examination, as during a pause, count as one.
     if (clock.mono() - this.#lastAt < FRESH_MS) return;
     this.#lastAt = clock.mono();
-    const reported = new Set<CheckName>();
+    const reported = new Map<CheckName, Finding['severity']>();
     for (const check of checkNames) {
       const finding = found.find((each) => each.check === check);
       const seen = finding === undefined ? [] : lastingLines(finding, this.#last);
       meter.set(metrics.clusterFindings, seen.length, { check });
       if (finding === undefined || seen.length === 0) continue;
-      reported.add(check);
-      if (this.#reported.has(check)) continue;
       const { severity, fix } = finding;
+      reported.set(check, severity);
+      const before = this.#reported.get(check);
+      if (before === severity) continue;
+      if (before === 'warning') logger.info('Cluster check passes again', { check });
       const level = severity === 'notice' ? 'info' : 'warn';
       logger[level]('Cluster check found a problem', { check, seen: seen.join('; '), fix });
     }
-    for (const check of this.#reported)
+    for (const check of this.#reported.keys())
       if (!reported.has(check)) logger.info('Cluster check passes again', { check });
     this.#last = found;
     this.#reported = reported;

@@ -22,7 +22,9 @@ export interface CheckedTenant {
 /** The number of stored letters of a tenant, by integration. */
 export type LetterCounts = Readonly<Record<'dead' | 'waiting', Map<string, number>>>;
 
-export type FoundInAlerts = Readonly<Record<'replicaLabels' | 'withoutHeartbeat', readonly string[]>>;
+export type FoundInAlerts = Readonly<
+  Record<'replicaLabels' | 'withoutHeartbeat' | 'silentSenders', readonly string[]>
+>;
 
 const ERROR_CHARS_MAX = 300;
 

@@ -108,6 +108,8 @@ const tenant = v.object({
     replicaLabels: texts,
     /** The origins of senders that have firing alerts but no heartbeat. */
     withoutHeartbeat: texts,
+    /** Senders whose heartbeats have all timed out. */
+    silentSenders: texts,
     /** Senders of alerts whose clock differs from that of the replica. */
     senderClocks: texts,
   }),
