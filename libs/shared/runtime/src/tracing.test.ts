@@ -146,7 +146,7 @@ describe('startTracing', () => {
     const script = `
       import { createRequire } from 'node:module';
       import { noTracer } from '@tocsin/kernel';
-      const { startTracing } = await import(${JSON.stringify(fileURLToPath(new URL('./index.ts', import.meta.url)))});
+      const { startTracing } = await import(${JSON.stringify(fileURLToPath(new URL('./tracing.ts', import.meta.url)))});
       const quiet = () => undefined;
       const logger = { debug: quiet, info: quiet, warn: quiet, error: quiet };
       const tracing = await startTracing({ service: 's', version: '1', instance: 'i', env: process.env, logger });
