@@ -93,6 +93,14 @@ it('an alert that only the last replica received is notified without waiting for
     expect(universe.sink.arrivals.map(({ by }) => by)).toEqual(['am-0']);
   }));
 
+it('a replica that is stopped right after it has accepted an alert leaves it to the others', () =>
+  withUniverse({}, async (universe) => {
+    await post(universe, 0);
+    universe.alertmanagers[0]?.stop();
+    await universe.world.run(timings.groupWaitMs + 3_000);
+    expect(universe.sink.arrivals.map(({ by }) => by)).toEqual(['am-1']);
+  }));
+
 it('an alert whose end reaches one replica is resolved on all of them', () =>
   withUniverse({}, async (universe) => {
     await post(universe, 2);

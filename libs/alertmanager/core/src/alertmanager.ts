@@ -14,7 +14,7 @@ import { ConfigurationLoader, type ConfigurationStatus } from './configuration/c
 import { ConfirmedChanges } from './replication/confirmed-changes.ts';
 import { emitter } from './emit.ts';
 import { every } from './every.ts';
-import { AlertExchange } from './replication/alert-exchange.ts';
+import { AlertExchange, FETCHED_MS } from './replication/alert-exchange.ts';
 import { FeatureMeter } from './metrics/feature-meter.ts';
 import type { CoreFeature, ProcessReports } from './feature.ts';
 import type { FeatureErrors } from './feature-errors.ts';
@@ -293,7 +293,7 @@ export async function startCore<Feature extends CoreFeature>(
   life.onStop('wait for deliveries of peers', 2 * PEER_DELIVERIES_MS, () =>
     untilPeersHaveSent(cluster, parts),
   );
-  life.onStop('stop exchanging alerts', 1_000, () => Promise.resolve(exchange.stop()));
+  life.onStop('stop exchanging alerts', 2 * FETCHED_MS, () => exchange.stop());
   life.onStop('close the links to the receivers', 1_000, () => Promise.resolve(receivers.close()));
   life.onStop('stop looking for receivers', 1_000, () => Promise.resolve(discovery?.stop()));
   life.onStop('finish notifications in flight', 15_000, () => tenants.stopDispatch());

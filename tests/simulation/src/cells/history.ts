@@ -87,6 +87,4 @@ export class History {
   readonly refusals: Refusal[] = [];
   readonly failures: Failure[] = [];
   readonly changes: Change[] = [];
-  /** One replica of the tenant's cell has stopped gracefully. */
-  readonly stops: { readonly at: number; readonly tenant: string }[] = [];
 }

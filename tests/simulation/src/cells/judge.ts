@@ -61,7 +61,6 @@ export function judgeCells(
       listings: own(history.listings),
       refusals: own(history.refusals),
       changes: own(history.changes),
-      stops: own(history.stops),
       failures: history.failures.filter(({ tenants }) => tenants.includes(tenant)),
     };
     // Alerts and silences follow the clock of their cell, so only the leases can be judged then.
@@ -279,16 +278,12 @@ function* falseListings(view: View): Iterable<Finding> {
           each.until <= acceptedAt &&
           at < each.until + CATCH_UP_MS,
       );
-      // Until the next repeat, a replica lacks what its peer has accepted just before it stopped.
-      const isLeftBehind =
-        at < (firingAt[1] ?? Infinity) + LAST_SECOND_MS &&
-        view.stops.some((stop) => acceptedAt <= stop.at && stop.at < acceptedAt + LAST_SECOND_MS);
       // If the last repeat is lost, the stored end may have passed. Only an alert that was notified is then kept.
       const repeats = firingAt.filter((each) => each < at);
       const mayHaveExpired =
         trouble.silencedAt !== undefined && knownAt(view, repeats.toReversed()) + REPEAT_MS_MAX < at;
       const whyExpired = mayHaveExpired ? whyUnknown(view, repeats.at(-1)) : undefined;
-      const excuse = isCatchingUp || isLeftBehind ? 'only the other replica had it' : whyExpired;
+      const excuse = isCatchingUp ? 'only the other replica had it' : whyExpired;
       yield { at, what: `${name} is not listed, although it fires`, excuse };
     }
 }

@@ -115,8 +115,6 @@ export class CellStage extends TestCells {
 
   async stop(replica: AlertmanagerProcess): Promise<void> {
     this.#front.remove(replica);
-    for (const tenant of this.tenantsOf(replica.cell ?? ''))
-      this.history.stops.push({ at: this.universe.world.now, tenant });
     await this.settled(new Promise<void>((resolve) => replica.stop(resolve)));
   }
 

@@ -35,6 +35,7 @@ import {
 import {
   AppError,
   backOffMs,
+  delay,
   nextSlice,
   runInOrder,
   SLICE_COST,
@@ -62,6 +63,8 @@ const ANNOUNCE_MS = 250;
 const PACKET_RECORDS = 30;
 /** Within this time, alerts usually arrive from their senders. */
 const SENDER_GRACE_MS = 500;
+/** Within this time after a change, the others have fetched it, even if the first announcement was lost. */
+export const FETCHED_MS = 1_500;
 /**
  * A replica that is short of CPU gets to the requests of its senders later than its peers do. It would read each
  * alert twice if it fetched copies meanwhile. So it waits while its senders bring changes, up to the limit, and
@@ -189,7 +192,10 @@ export class AlertExchange {
     this.#pauses = watchPauses(this.#deps, { longerThanMs: LATE_MS, onPause: (ms) => this.#onPause(ms) });
   }
 
-  stop(): void {
+  /** Lets the others fetch the last changes first, because a sender may have brought them only here. */
+  async stop(): Promise<void> {
+    const leftMs = this.#changedAt + FETCHED_MS - this.#deps.clock.mono();
+    if (leftMs > 0) await delay(this.#deps.timers, leftMs);
     this.#isStopped = true;
     this.#cancelCompare();
     this.#pauses?.stop();
