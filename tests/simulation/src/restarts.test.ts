@@ -19,6 +19,22 @@ it('repeats nothing if all replicas stop during a delivery and its sender starts
     expect(sink.arrivals.map(({ by }) => by)).toEqual(['am-0']);
   }));
 
+it('keeps the stored end of an alert after a restart if a peer only knows an earlier one', () =>
+  withCluster({ alertmanagers: 2, receivers: 0 }, async (cluster) => {
+    // A load balancer passes each repeat to the first replica.
+    const repeatAndRun = async (ms: number): Promise<void> => {
+      const alert = { labels: { alertname: 'A' }, endsAt: new Date(cluster.now + 240_000) };
+      await cluster.answer(cluster.at(0).post('/api/v2/alerts', [alert]));
+      await cluster.run(ms);
+    };
+    for (const ms of [90_000, 90_000, 10_000]) await repeatAndRun(ms);
+    cluster.at(0).stop();
+    await cluster.run(10_000);
+    cluster.at(0).start();
+    await cluster.run(50_000 + timings.groupIntervalMs);
+    expect(cluster.universe.sink.arrivals.flatMap(({ resolved }) => resolved)).toEqual([]);
+  }));
+
 it.each(['main', 'worker'] as const)(
   'repeats nothing if the first replica returns while the %s thread of the one that sends in its place pauses',
   (thread) =>

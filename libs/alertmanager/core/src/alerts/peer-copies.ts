@@ -1,6 +1,6 @@
 /** What a tenant offers other replicas of its alerts, and how it takes theirs. `AlertExchange` decides when. */
 import { AppError, type Seams, type WallMs } from '@tocsin/kernel';
-import { addMs, instantOf, type Alert, type Fingerprint } from '@tocsin/model';
+import { addMs, instantOf, msOf, type Alert, type Fingerprint } from '@tocsin/model';
 import { isEndedBySender, joinCopies } from './replicated-alert.ts';
 import type { AlertnameLimit } from './alertname-limit.ts';
 import type { AlertCopy, KeptCopy } from '../replication/alert-copy.ts';
@@ -126,9 +126,12 @@ export class PeerCopies {
     if (kept === undefined || (isGuess && isPostponed(kept.alert))) return;
     const now = this.#deps.clock.wall();
     const before = kept.alert;
+    // Behind a load balancer, the last repeats before a restart may have reached only this replica.
+    const stored = this.#deps.restored.of(before)?.restored.alert;
+    const forMs = stored === undefined ? leftMs : Math.max(leftMs, msOf(stored.endsAt) - now);
     if (!isGuess) this.#deps.restored.confirm(before);
     kept.isEndGuessed = isGuess;
-    kept.alert = asTimeout({ ...statedOf(before), endsAt: addMs(instantOf(now), leftMs) });
+    kept.alert = asTimeout({ ...statedOf(before), endsAt: addMs(instantOf(now), forMs) });
     if (!isGuess) kept.alert = this.#deps.timeouts.apply(kept.alert, now);
     this.#deps.explainChange(before, kept.alert, now);
     this.#deps.writer.storeIfWorth(kept, now);
