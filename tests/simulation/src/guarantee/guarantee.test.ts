@@ -92,6 +92,12 @@ const CLOSED = [
 const REMINDED = { timers: { ...TIMERS, repeatIntervalMs: 500_000 } };
 const ACKNOWLEDGED = { acknowledgements: [span(220, 2000)] };
 const BEAT = { ...sentOnce('beat', true), group: 'Beat', channels: [] };
+const EARLY = [FIRST, resolved(400)];
+const restarted = (to: readonly string[]) => ({
+  subjects: [{ ...sentOnce('a'), reports: [{ at: 200_000, isFiring: true, to }] }],
+  replicas: [replica(0, { stops: [{ ...span(300, 310), isKilled: false, losesDisk: false }] }), replica(1)],
+  exchangesAlerts: true,
+});
 
 type Case = readonly [
   string,
@@ -143,6 +149,8 @@ it.each<Case>([
   ['line 8', 'two messages from one side', cut(50, 900), [FIRST, firing(216)]],
   ['line 9', 'a false end', {}, [FIRST, resolved(500), firing(510)]],
   ['line 9', 'a false end during a partition', cut(50, 900), [FIRST, resolved(500), firing(510)]],
+  ['accepts', 'an early timeout after a restart, if no peer got the repeat', restarted(['am-0']), EARLY],
+  ['line 9', 'the same if all got it', restarted(['am-0', 'am-1']), EARLY],
   ['line 9', 'a lost end', { subjects: [ENDS] }, [FIRST]],
   [
     'line 9',
