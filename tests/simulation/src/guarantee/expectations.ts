@@ -135,20 +135,21 @@ export function sureAt(story: Story, replica: Replica, subject: Subject, at: num
   return Math.max(until, afterPauses(replica, repeatAt ?? Infinity, TRAVEL_MS));
 }
 
+/** Line 9 excuses a restart until the next repeat. Not every repeat is stored, so a peer's older end may apply then. */
+export const forgottenAt = (story: Story, replica: Replica, { at, to }: Report): number =>
+  story.exchangesAlerts && to.includes(replica.name) && to.length < story.replicas.length
+    ? Math.min(...replica.stops.map(({ from }) => from).filter((from) => from > at))
+    : Infinity;
+
 /** Whether a repeat that the replica has is valid at each moment of the span. */
 export function staysValid(story: Story, replica: Replica, { reports }: Subject, span: Span): boolean {
   if (reports === undefined) return true;
-  // Line 9 excuses a restart until the next repeat. Not every repeat is stored, so a peer's older end may apply then.
-  const forgottenAt = ({ at, to }: Report): number =>
-    story.exchangesAlerts && to.includes(replica.name) && to.length < story.replicas.length
-      ? Math.min(...replica.stops.map(({ from }) => from).filter((from) => from > at))
-      : Infinity;
   const valid = reports
     .filter(({ isFiring }) => isFiring)
     .map((report) => ({
       report,
       from: report.at,
-      until: Math.min(report.at + VALID_MS - TRAVEL_MS - story.skewMs, forgottenAt(report)),
+      until: Math.min(report.at + VALID_MS - TRAVEL_MS - story.skewMs, forgottenAt(story, replica, report)),
     }))
     .filter((each) => overlaps(each, span) && hasReport(story, replica, each.report, each));
   return without(span, valid).length === 0;

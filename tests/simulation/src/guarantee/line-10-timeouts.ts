@@ -5,6 +5,7 @@
 import { falseFirings, lostEnds } from './ends.ts';
 import {
   AFTER_RETURN_MS,
+  forgottenAt,
   heartbeatGaps,
   POSTPONED_MAX_MS,
   sender,
@@ -36,6 +37,7 @@ function* earlyTimeouts(story: Story): Iterable<Finding> {
       const last = sent.findLast((report) => report.at < readUntil);
       if (last?.to.includes(by) !== true || sent.some((report) => report.at >= last.at && !report.isFiring))
         continue;
+      if (forgottenAt(story, replica, last) < Math.min(at, last.at + VALID_MS)) continue;
       const why = evidence(story, replica, last.at + VALID_MS).find((each) => contains(each, at))?.why;
       if (why !== undefined)
         yield { at, what: `${by} let ${subject.name} time out for ${channel}, although ${why}` };
