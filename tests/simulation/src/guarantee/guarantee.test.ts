@@ -98,6 +98,13 @@ const restarted = (to: readonly string[]) => ({
   replicas: [replica(0, { stops: [{ ...span(300, 310), isKilled: false, losesDisk: false }] }), replica(1)],
   exchangesAlerts: true,
 });
+const RETURNED = [FIRST, firing(335)];
+const cutFrom = (to: readonly string[]) => ({
+  ...cut(250, 330),
+  subjects: [{ ...sentOnce('a'), reports: [{ at: 200_000, isFiring: true, to }] }],
+  exchangesAlerts: true,
+  lengthMs: 400_000,
+});
 
 type Case = readonly [
   string,
@@ -147,6 +154,8 @@ it.each<Case>([
   ['line 8', 'a duplicate after a later kill', killed(220), [FIRST, firing(225, 'am-1')]],
   ['accepts', 'a message from each side of a partition', cut(50, 900), [FIRST, firing(216, 'am-1')]],
   ['line 8', 'two messages from one side', cut(50, 900), [FIRST, firing(216)]],
+  ['accepts', 'a repeat from a replica that was cut off from the alert', cutFrom(['am-1']), RETURNED],
+  ['line 8', 'the same if it had the alert', cutFrom(['am-0', 'am-1']), RETURNED],
   ['line 9', 'a false end', {}, [FIRST, resolved(500), firing(510)]],
   ['line 9', 'a false end during a partition', cut(50, 900), [FIRST, resolved(500), firing(510)]],
   ['accepts', 'an early timeout after a restart, if no peer got the repeat', restarted(['am-0']), EARLY],

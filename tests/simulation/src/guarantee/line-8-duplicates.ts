@@ -1,8 +1,8 @@
 /**
  * Line 8: people may get a message twice if the sending replica dies or pauses while it sends, or the answer is lost or
- * overdue. In a partition, each side notifies.
+ * overdue. In a partition, each side notifies. "Firing" is also repeated if a replica has wrongly let the alert time out.
  */
-import { cutSpans, LONG_PAUSE_MS, REQUEST_MS } from './expectations.ts';
+import { cutSpans, LONG_PAUSE_MS, REQUEST_MS, staysValid, VALID_MS } from './expectations.ts';
 import { addsTo, findingOf, isDuringFault, type Duplicate } from './line-7-once.ts';
 import { contains, lengthOf, overlapping, overlaps, widened } from './spans.ts';
 import type { Finding, Message, Process, Span, Story } from './story.ts';
@@ -33,7 +33,21 @@ export function excuseOf(story: Story, { original, again }: Duplicate): string |
   if (overlapping(story.lostAnswers, sending).length > 0) return 'the answer was lost';
   if (again.by !== original.by && again.at <= sending.until && isAnswerOverdue(story, original, again))
     return 'the answer was overdue';
-  return isFromOtherSide(story, { original, again }) ? 'each side notified' : undefined;
+  if (isFromOtherSide(story, { original, again })) return 'each side notified';
+  return mayHaveTimedOut(story, { original, again }) ? 'wrongly timed out' : undefined;
+}
+
+/** People do not get a muted end, so the return of the alert in a later flush looks like a duplicate to them. */
+function mayHaveTimedOut(story: Story, { original, again }: Duplicate): boolean {
+  const between = { from: original.at, until: again.at };
+  if (lengthOf(between) < story.timers.groupIntervalMs - REQUEST_MS) return false;
+  // A replica that has restarted waits for the repeats that it has missed.
+  const running = story.replicas.filter(
+    ({ stops }) => overlapping(widened(stops, 0, VALID_MS), between).length === 0,
+  );
+  return story.subjects
+    .filter(({ name }) => again.firing.includes(name))
+    .some((subject) => running.some((replica) => !staysValid(story, replica, subject, between)));
 }
 
 /** A replica waits for a peer as long as line 4 says. Attempts that have failed before count, too. */
