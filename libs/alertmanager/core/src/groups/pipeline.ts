@@ -8,7 +8,7 @@
 import type { Configuration, ReceiverConfig } from '@tocsin/alertmanager-config';
 import { AppError, messageOf, nextSlice, SLICE_LENGTH, type Cancel, type WallMs } from '@tocsin/kernel';
 import { isResolvedAt, msOf, type Fingerprint, type NamedTimeInterval } from '@tocsin/model';
-import { alertsToDrop, flushDeadlineMs, type FlushAlert } from './group-rules.ts';
+import { alertsToDrop, flushDeadlineMs, isEndDue, type FlushAlert } from './group-rules.ts';
 import { endsSeenBy } from '../notification/episodes.ts';
 import { groupSnapshot } from './flush-order.ts';
 import { turnDelayMs } from '../notification/turn.ts';
@@ -72,6 +72,7 @@ export async function runPipeline(
     const atStart = batchOf(alerts, muting.left(alerts));
     const dueAt = group.dueAt ?? now;
     let isEndWithheld = false;
+    let snapshot = alerts;
     const context = {
       group,
       now,
@@ -100,17 +101,32 @@ export async function runPipeline(
             )
           : undefined,
       onEndWithheld: () => void (isEndWithheld = true),
-      alertsDue: () => batchOf(alerts, muting.left(atStart.unsuppressed)),
+      alertsDue: () => {
+        const batch = batchOf(alerts, muting.left(atStart.unsuppressed));
+        // While this replica waited for its turn, a peer may have notified people of an alert that has ended here.
+        const delayed = deps.hooks.delayedEnds(group, now);
+        if (
+          delayed === undefined ||
+          !alerts.some((each) => isEndDue(each) && delayed.has(fingerprintOf(each)))
+        )
+          return batch;
+        isEndWithheld = true;
+        snapshot = withDelayedEnds(alerts, delayed);
+        return {
+          unsuppressed: withDelayedEnds(batch.unsuppressed, delayed),
+          suppressed: withDelayedEnds(batch.suppressed, delayed),
+        };
+      },
       alertsNow: () => {
         deps.checkTimeouts();
-        const current = currentAlerts(deps, group, alerts);
+        const current = currentAlerts(deps, group, snapshot);
         return batchOf(current, muting.left(current));
       },
     };
     const coveredUntil = await deps.hooks.runFlush({ context, batch: atStart, notifier }, () =>
       fanOut(deps, notifier.configuration, context, atStart),
     );
-    const ended = endsSeenBy(alerts, group.alerts);
+    const ended = endsSeenBy(snapshot, group.alerts);
     removeUnsentEnds(deps, context, ended, coveredUntil !== undefined && !isEndWithheld);
     deps.hooks.report('notified', { context, ended });
     trace.end(coveredUntil === undefined ? 'some notifications were not sent' : undefined);

@@ -324,6 +324,18 @@ it('sends a delayed end at the next flush after resolve_delay is removed', async
   expect(sent(onCall)).toEqual([FIRST, '10:10 team: /a']);
 });
 
+it('delays an end if a peer notifies people of the alert while this replica waits for its turn', async () => {
+  const [own, other] = [new FakeCluster({ position: 1 }), new FakeCluster()];
+  const configuration = onCallConfiguration({}, DAMPED);
+  const onCall = await OnCall.started({ turn, configuration, cluster: () => own });
+  const peer = await OnCall.started({ turn, configuration, cluster: () => other });
+  await play(peer, '+a@0', 0.25);
+  await play(onCall, '+a@0 -a@0.1', 0.25);
+  own.arrived.push(...other.sent.slice(-1));
+  await onCall.runToMinute(30);
+  expect(sent(onCall)).toEqual(['10:25 team: /a']);
+});
+
 describe('a peer without resolve_delay', () => {
   /** The damping replica gets the last log entry of the peer at minute 7. */
   async function played(ofPeer: string, before: string, after: string): Promise<readonly string[]> {
