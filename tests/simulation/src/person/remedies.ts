@@ -80,15 +80,15 @@ export async function compareWithoutRemedies(
     { ...script, faults: [], timers: { ...timers, escalateAfterMs: undefined } },
     seed,
   );
+  const onTime = regular.messages.filter((each) => !isFromStandby(regular, each));
   const isEarly = ({ name, usual }: Late): boolean =>
     isFromStandby(plain, usual) ||
-    (lateIn(regular, [usual]).some((each) => each.name === name) &&
+    (lateIn({ ...regular, messages: onTime }, [usual]).some((each) => each.name === name) &&
       (script.faults.some(({ at }) => at < usual.at) ||
         (hasEscalationWith(messages, usual) && !hasEscalationWith(remedied.messages, usual))));
   const [early, late] = [all.filter(isEarly), all.filter((each) => !isEarly(each))];
   // With faults, line 2 of the guarantee limits how late these alerts may be.
-  if (script.faults.length === 0)
-    late.push(...lateIn(remedied, regular.messages).filter(({ usual }) => !isFromStandby(regular, usual)));
+  if (script.faults.length === 0) late.push(...lateIn(remedied, onTime));
   return {
     violations: late.map(({ name, usual }) => ({
       claim: 'remedies delay no page',
