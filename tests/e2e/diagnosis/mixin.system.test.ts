@@ -204,6 +204,10 @@ describe.skipIf(!has('prometheus') || !hasPostgres())('the mixin', () => {
     }
     await monitor.untilFiring();
 
+    const endsAt = new Date(Date.now() + 5_000).toISOString();
+    await postAlerts(replicas, [
+      { ...firing('Watchdog'), endsAt, generatorURL: 'http://prometheus:9090/graph' },
+    ]);
     await database.stop();
     // This join has many matches, so the rule fails. It stays in use when its file becomes invalid.
     writeFileSync(rules, rulesOf('vector(1) + on () {__name__=~"go_.+"}'));
@@ -215,6 +219,7 @@ describe.skipIf(!has('prometheus') || !hasPostgres())('the mixin', () => {
       'TocsinDatabaseUnreachable',
       'TocsinEvaluationsFailing',
       'TocsinRuleFilesInvalid',
+      'TocsinSenderSilent',
       'TocsinTenantReloadFailed',
     ];
     await monitor.untilFiring(...lasting);
