@@ -47,6 +47,8 @@ beforeAll(async () => {
     platform: 'node',
     format: 'esm',
     conditions: ['@tocsin/source'],
+    // CommonJS packages call `require` for the modules of Node.js.
+    banner: { js: "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);" },
     logLevel: 'error',
   });
 });
