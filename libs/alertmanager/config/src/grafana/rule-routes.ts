@@ -48,6 +48,8 @@ export function ruleSettingsIn(
     const settings = notificationSettingsOf(fieldAt(rule, 'notification_settings'));
     const isRecording = fieldAt(rule, 'record')?.isNull === false;
     const title = fieldAt(rule, 'title')?.string() ?? '';
+    // Grafana and the scheduler refuse a rule without a UID, so it has no alerts to route.
+    if ((fieldAt(rule, 'uid')?.string() ?? '') === '') return [];
     return settings === undefined || isRecording || errors.list.length > 0 ? [] : [{ rule: title, settings }];
   });
 }
