@@ -112,6 +112,8 @@ async function addRouteTogether(page: Page, colleague: Page): Promise<void> {
   await sees(colleague, 'The routes are saved and loaded');
   await press(page, 'Save');
   await page.getByRole('figure', { name: 'Saved in the meantime' }).getByText('billing').waitFor();
+  // While the lab still computes, its answer is dimmed.
+  await page.locator('[aria-busy=true]').first().waitFor({ state: 'detached' });
   expect(await screenDefects(page, 'lab-conflict')).toEqual([]);
   await add(page, 'billing', 'shop-chat');
   await press(page, 'Continue with my text');
