@@ -115,9 +115,12 @@ export function skewsOf(
   if (measured.length > 0) return measured;
   // The replicas also know the clocks of members that were not asked, or that took long to answer.
   // A heartbeat that is delayed by a pause looks like a clock that is behind.
+  const probes = replicas.flatMap(({ examination }) => examination?.probes ?? []);
+  const hanging = new Set(probes.filter(({ tcp }) => tcp === 'unanswered').map(({ address }) => address));
   return replicas.flatMap(({ name, members }) =>
     members
       .filter((member) => !shortOfCpu.has(name) && !shortOfCpu.has(member.name))
+      .filter(({ address }) => !hanging.has(address))
       .filter(({ clockSkewMs = 0, roundTripMs = 0 }) => isApart(clockSkewMs, roundTripMs / 2))
       .map((member) => skewText(member.name, name, member.clockSkewMs ?? 0)),
   );
