@@ -204,7 +204,8 @@ describe.skipIf(!has('prometheus') || !hasPostgres())('the mixin', () => {
     }
     await monitor.untilFiring();
 
-    const endsAt = new Date(Date.now() + 5_000).toISOString();
+    // An end within the tolerance for clocks, 10 seconds, would count as resolved by the sender.
+    const endsAt = new Date(Date.now() + 15_000).toISOString();
     await postAlerts(replicas, [
       { ...firing('Watchdog'), endsAt, generatorURL: 'http://prometheus:9090/graph' },
     ]);
