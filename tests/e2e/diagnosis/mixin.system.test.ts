@@ -206,9 +206,10 @@ describe.skipIf(!has('prometheus') || !hasPostgres())('the mixin', () => {
 
     // An end within the tolerance for clocks, 10 seconds, would count as resolved by the sender.
     const endsAt = new Date(Date.now() + 15_000).toISOString();
-    await postAlerts(replicas, [
-      { ...firing('Watchdog'), endsAt, generatorURL: 'http://prometheus:9090/graph' },
-    ]);
+    const heartbeat = { ...firing('Watchdog'), endsAt, generatorURL: 'http://prometheus:9090/graph' };
+    const headers = { 'Content-Type': 'application/json', 'X-Scope-OrgID': 'shop' };
+    for (const { url } of replicas)
+      await fetch(`${url}/api/v2/alerts`, { method: 'POST', headers, body: JSON.stringify([heartbeat]) });
     await database.stop();
     // This join has many matches, so the rule fails. It stays in use when its file becomes invalid.
     writeFileSync(rules, rulesOf('vector(1) + on () {__name__=~"go_.+"}'));

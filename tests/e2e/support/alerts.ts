@@ -9,7 +9,6 @@ export interface PostedAlert {
   readonly labels: Readonly<Record<string, string>>;
   readonly startsAt: string;
   readonly endsAt: string;
-  readonly generatorURL?: string;
 }
 
 /** Fires for the next hour. */
